@@ -16,6 +16,7 @@ check: lint test
 lint: current rules
 	! gofmt -l . | grep .
 	$$($(ROOT)/.ci/tool golangci-lint) run --allow-parallel-runners --disable staticcheck,bodyclose,wastedassign --config $(ROOT)/.golangci.yml --build-tags pictures ./...
+	go fix -diff -tags pictures ./...
 
 current:
 	rm -rf build/dashboards && mkdir -p build/dashboards

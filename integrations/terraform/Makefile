@@ -27,6 +27,7 @@ check: lint test
 # The repository's configuration includes gofmt and vet. These linters would take minutes to analyze Terraform's libraries.
 lint:
 	$(GOLANGCI_LINT) run --allow-parallel-runners --disable staticcheck,bodyclose,wastedassign ./...
+	go fix -diff ./...
 	$(TOFU) fmt -check -diff -recursive examples
 
 test:

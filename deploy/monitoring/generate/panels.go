@@ -128,7 +128,7 @@ func table(title, description, labels, sortBy string, descending bool, columns .
 	names, order := object{}, object{}
 	add := func(field, name string) { names[field], order[field] = name, len(order) }
 	addLabels := func(list string) {
-		for _, l := range strings.Fields(list) {
+		for l := range strings.FieldsSeq(list) {
 			label, name, _ := strings.Cut(l, "=")
 			add(label, name)
 		}

@@ -89,8 +89,8 @@ func checkEnumerations(t *testing.T, allowed map[string][]string, v reflect.Valu
 	case reflect.Pointer, reflect.Interface:
 		return checkEnumerations(t, allowed, v.Elem())
 	case reflect.Struct:
-		for i := range v.NumField() {
-			checked += checkEnumerations(t, allowed, v.Field(i))
+		for _, field := range v.Fields() {
+			checked += checkEnumerations(t, allowed, field)
 		}
 	case reflect.Slice:
 		for i := range v.Len() {

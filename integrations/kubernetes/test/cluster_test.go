@@ -18,7 +18,6 @@ import (
 	"github.com/stretchr/testify/require"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/yaml"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -136,10 +135,9 @@ func (c *cluster) start(ordinal int) {
 	var set appsv1.StatefulSet
 	c.get(release, &set)
 	require.Less(c, ordinal, int(*set.Spec.Replicas))
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: releaseNamespace, Name: fmt.Sprintf("%s-%d", release, ordinal)}, Spec: set.Spec.Template.Spec}
-	pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: set.Spec.VolumeClaimTemplates[0].Name, VolumeSource: corev1.VolumeSource{
-		PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data-" + pod.Name},
-	}})
+	pod := &corev1.Pod{Namespace: releaseNamespace, Name: fmt.Sprintf("%s-%d", release, ordinal), Spec: set.Spec.Template.Spec}
+	pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: set.Spec.VolumeClaimTemplates[0].Name,
+		PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data-" + pod.Name}})
 	require.NoError(c, kube.Create(ctx, pod, client.DryRunAll))
 	box := &sandbox{pod: pod, dir: filepath.Join(c.dir, pod.Name), ip: c.ips[ordinal]}
 	require.NoError(c, os.RemoveAll(box.dir))

@@ -8,7 +8,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -29,11 +28,11 @@ func TestJobs(t *testing.T) {
 	}
 
 	isAdmitted := func(job batchv1.JobSpec) {
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "job"}, Spec: job.Template.Spec}
+		pod := &corev1.Pod{Namespace: namespace, Name: "job", Spec: job.Template.Spec}
 		require.NoError(t, kube.Create(ctx, pod, client.DryRunAll), "the namespace takes only restricted pods")
 	}
 
-	require.NoError(t, kube.Create(ctx, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "role"}}))
+	require.NoError(t, kube.Create(ctx, &corev1.ServiceAccount{Namespace: namespace, Name: "role"}))
 	require.NoError(t, upgrade("backup.serviceAccountName=role"))
 	require.NoError(t, read())
 	for _, job := range []batchv1.CronJobSpec{backup.Spec, verify.Spec} {
@@ -64,7 +63,7 @@ func TestJobs(t *testing.T) {
 	isAdmitted(jobs.Items[0].Spec)
 	require.Contains(t, jobs.Items[0].Spec.Template.Spec.Containers[0].Args, "--backup=20200101T000000.000Z")
 
-	old := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "data-lic-2"}, Spec: set.Spec.VolumeClaimTemplates[0].Spec}
+	old := &corev1.PersistentVolumeClaim{Namespace: namespace, Name: "data-lic-2", Spec: set.Spec.VolumeClaimTemplates[0].Spec}
 	require.NoError(t, kube.Create(ctx, old))
 	require.ErrorContains(t, upgrade("maintenance.mode=restore"), "data-lic-2 still exists")
 }

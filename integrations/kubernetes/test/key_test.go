@@ -124,7 +124,7 @@ func TestRevokedKeyStaysRevoked(t *testing.T) {
 func TestAnotherSecretIsLeftAlone(t *testing.T) {
 	t.Parallel()
 	w := newTeam(t)
-	w.create(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: w.name, Name: "default"}, StringData: map[string]string{"mine": "yes"}})
+	w.create(&corev1.Secret{Namespace: w.name, Name: "default", StringData: map[string]string{"mine": "yes"}})
 	key := w.newKey()
 	w.create(key)
 	w.awaitKey(key, "False SecretTaken")
@@ -136,8 +136,8 @@ func TestWrongPasswordLocksNobodyOut(t *testing.T) {
 	t.Parallel()
 	w := newTeam(t)
 	w.readyKey()
-	login := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: system, Name: w.name}}
-	account := &v1alpha1.LicenseAccount{ObjectMeta: metav1.ObjectMeta{Name: w.name}}
+	login := &corev1.Secret{Namespace: system, Name: w.name}
+	account := &v1alpha1.LicenseAccount{Name: w.name}
 	look := func() string {
 		w.patch(account, fmt.Sprintf(`{"metadata":{"annotations":{"look":"%d"}}}`, time.Now().UnixNano()))
 		return readiness(account.Status.Conditions)
@@ -160,7 +160,7 @@ func TestServiceAccount(t *testing.T) {
 	w := newTeam(t)
 	var service struct{ ID, Token string }
 	w.portal("POST /api/v1/service-accounts", fmt.Sprintf(`{"name":%q,"role":"admin"}`, w.name), &service)
-	login := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: system, Name: w.name}}
+	login := &corev1.Secret{Namespace: system, Name: w.name}
 	w.patch(login, fmt.Sprintf(`{"data":{"email":null,"password":null},"stringData":{"token":%q}}`, service.Token+"\n"))
 	w.readyKey()
 
@@ -184,7 +184,7 @@ func TestNamespacesKeepToTheirOwnKeys(t *testing.T) {
 	// Their pod, copied here, gets this namespace's Secret or none.
 	theirPod := newPod(theirs.name, "app", "product", theirs.name)
 	theirs.create(theirPod)
-	copied := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: ours.name, Name: "app", Annotations: theirPod.Annotations}, Spec: theirPod.Spec}
+	copied := &corev1.Pod{Namespace: ours.name, Name: "app", Annotations: theirPod.Annotations, Spec: theirPod.Spec}
 	ours.create(copied)
 	require.Contains(t, copied.Spec.InitContainers[0].Command, "--user="+ours.name+"/$(LICENSE_POD_NAME)/$(LICENSE_POD_UID)")
 	require.ErrorContains(t, (&sandbox{pod: copied, dir: t.TempDir()}).mount(), `secrets "default" not found`)
@@ -196,7 +196,7 @@ func TestNamespacesKeepToTheirOwnKeys(t *testing.T) {
 	borrowed.Name, borrowed.Spec.Account = "borrowed", theirs.name
 	ours.create(borrowed)
 	ours.awaitKey(borrowed, "False NamespaceNotAllowed")
-	ours.awaitGone(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: ours.name, Name: "borrowed"}})
+	ours.awaitGone(&corev1.Secret{Namespace: ours.name, Name: "borrowed"})
 
 	// Nor does a status that names their key, as after a restore into the wrong namespace.
 	key := ours.readyKey()
@@ -213,7 +213,7 @@ func TestNamespaceLosesAndRegainsItsKey(t *testing.T) {
 	w := newTeam(t)
 	key := w.readyKey()
 	first, secret := w.apiKey(), w.secret()
-	w.patch(&v1alpha1.LicenseAccount{ObjectMeta: metav1.ObjectMeta{Name: w.name}}, `{"spec":{"namespaceSelector":{"matchLabels":{"licensed":"yes"}}}}`)
+	w.patch(&v1alpha1.LicenseAccount{Name: w.name}, `{"spec":{"namespaceSelector":{"matchLabels":{"licensed":"yes"}}}}`)
 	w.awaitKey(key, "False NamespaceNotAllowed")
 	w.awaitGone(secret)
 	require.ErrorIs(t, w.try(first), licenseclient.ErrKeyRevoked)
@@ -242,7 +242,7 @@ func TestBadSpecsAreRefused(t *testing.T) {
 		require.ErrorContains(t, kube.Patch(ctx, key, merge(`{"spec":{`+spec+`}}`)), want, spec)
 	}
 	for _, url := range []string{"http://acme.example.com", "https://acme.example.com/api", "https://ann:secret@acme.example.com", ""} {
-		account := &v1alpha1.LicenseAccount{ObjectMeta: metav1.ObjectMeta{Name: "bad"}, Spec: v1alpha1.LicenseAccountSpec{URL: url, SecretName: "s"}}
+		account := &v1alpha1.LicenseAccount{Name: "bad", Spec: v1alpha1.LicenseAccountSpec{URL: url, SecretName: "s"}}
 		require.ErrorContains(t, kube.Create(ctx, account, client.DryRunAll), "want https://<tenant>.<domain>", url)
 	}
 }

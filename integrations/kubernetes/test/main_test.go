@@ -175,7 +175,7 @@ func startOperator() error {
 	if err := kube.Get(ctx, client.ObjectKey{Namespace: system, Name: operatorName}, &deployment); err != nil {
 		return err
 	}
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: system, GenerateName: "operator-"}, Spec: deployment.Spec.Template.Spec}
+	pod := &corev1.Pod{Namespace: system, GenerateName: "operator-", Spec: deployment.Spec.Template.Spec}
 	if err := kube.Create(ctx, pod); err != nil {
 		return err
 	}
@@ -193,7 +193,7 @@ func startOperator() error {
 
 // restricted returns a namespace that admits only pods of the strictest Pod Security Standard.
 func restricted(name string) *corev1.Namespace {
-	return &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}}}
+	return &corev1.Namespace{Name: name, Labels: map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}}
 }
 
 var portsTried atomic.Int32

@@ -14,7 +14,7 @@ import (
 // newPod takes annotations as names, without their prefix, and values in turn.
 func newPod(namespace, name string, annotations ...string) *corev1.Pod {
 	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
+		Namespace: namespace, Name: name,
 		Spec: corev1.PodSpec{NodeName: "worker", Containers: []corev1.Container{{
 			Name: "app", Image: "app", Command: []string{"sleep"}, Args: []string{"600"},
 			SecurityContext: &corev1.SecurityContext{
@@ -48,7 +48,7 @@ func (w *team) admitPod(pod *corev1.Pod) *workload {
 	w.Helper()
 	w.create(pod)
 	require.Len(w, pod.Spec.InitContainers, 1)
-	p := &workload{team: w, sandbox: sandbox{pod: pod, dir: w.TempDir()}, injected: pod.Spec.InitContainers[0].DeepCopy()}
+	p := &workload{team: w, pod: pod, dir: w.TempDir(), injected: pod.Spec.InitContainers[0].DeepCopy()}
 	w.Cleanup(func() { p.holder.kill() })
 	return p
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/yaml"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -41,7 +40,7 @@ func TestAddedContainerPassesLimitRanges(t *testing.T) {
 		namespace := fmt.Sprintf("limits-%d", i)
 		require.NoError(t, kube.Create(ctx, restricted(namespace)))
 		if c.limits != "" {
-			limits := &corev1.LimitRange{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "limits"}}
+			limits := &corev1.LimitRange{Namespace: namespace, Name: "limits"}
 			require.NoError(t, yaml.Unmarshal([]byte("limits: [{type: Container, "+c.limits+"}]"), &limits.Spec))
 			require.NoError(t, kube.Create(ctx, limits))
 		}

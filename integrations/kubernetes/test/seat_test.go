@@ -11,7 +11,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
@@ -40,7 +39,7 @@ func TestSeatsWhileTheOperatorIsAway(t *testing.T) {
 	require.Len(t, w.leases(), 1)
 
 	// The webhook's certificate is made anew, and trusted.
-	require.NoError(t, kube.Delete(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: system, Name: operatorName + "-webhook"}}))
+	require.NoError(t, kube.Delete(ctx, &corev1.Secret{Namespace: system, Name: operatorName + "-webhook"}))
 	require.NoError(t, startOperator())
 	await(t, "[]", func() string { return fmt.Sprint(w.users()) })
 	require.Equal(t, apiKey, w.apiKey())
@@ -242,7 +241,7 @@ func TestWrappedCommand(t *testing.T) {
 	require.Contains(t, second.holder.output(), "under lease-")
 	require.Empty(t, w.leases())
 
-	copied := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: w.name, Name: "copy", Annotations: first.pod.Annotations}, Spec: *first.pod.Spec.DeepCopy()}
+	copied := &corev1.Pod{Namespace: w.name, Name: "copy", Annotations: first.pod.Annotations, Spec: *first.pod.Spec.DeepCopy()}
 	w.create(copied)
 	require.Equal(t, first.pod.Spec, copied.Spec, "a copy is not wrapped twice")
 }

@@ -48,10 +48,10 @@ func newTeam(t *testing.T) *team {
 	w.startProxy()
 	w.create(restricted(w.name))
 	w.create(&corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: system, Name: w.name},
+		Namespace: system, Name: w.name,
 		StringData: map[string]string{"email": demo.Email, "password": demo.Password + "\n", "ca.crt": string(w.ca)},
 	})
-	w.create(&v1alpha1.LicenseAccount{ObjectMeta: metav1.ObjectMeta{Name: w.name}, Spec: v1alpha1.LicenseAccountSpec{
+	w.create(&v1alpha1.LicenseAccount{Name: w.name, Spec: v1alpha1.LicenseAccountSpec{
 		URL: w.url, SecretName: w.name,
 		NamespaceSelector: metav1.LabelSelector{MatchLabels: map[string]string{corev1.LabelMetadataName: w.name}},
 	}})
@@ -114,7 +114,7 @@ func await(t *testing.T, want string, look func() string) {
 }
 
 func (w *team) newKey() *v1alpha1.LicenseKey {
-	return &v1alpha1.LicenseKey{ObjectMeta: metav1.ObjectMeta{Namespace: w.name, Name: "default"}, Spec: v1alpha1.LicenseKeySpec{Account: w.name}}
+	return &v1alpha1.LicenseKey{Namespace: w.name, Name: "default", Spec: v1alpha1.LicenseKeySpec{Account: w.name}}
 }
 
 // readyKey creates the team's key, and waits for it.

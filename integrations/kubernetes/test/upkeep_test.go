@@ -47,7 +47,7 @@ func (c *cluster) getSpec(kind schema.GroupVersionKind, name string, spec any) {
 }
 
 func (c *cluster) createSecret(name string, data map[string][]byte) {
-	require.NoError(c, kube.Create(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: releaseNamespace, Name: name}, Data: data}))
+	require.NoError(c, kube.Create(ctx, &corev1.Secret{Namespace: releaseNamespace, Name: name, Data: data}))
 }
 
 // scrape reads a node's metrics as the PodMonitor says.

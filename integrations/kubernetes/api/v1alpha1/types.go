@@ -32,7 +32,7 @@ const (
 // its login lies in the operator's namespace, because whoever has that can take over every key.
 type LicenseAccount struct {
 	metav1.TypeMeta   `json:",inline"`
-	metav1.ObjectMeta `json:"metadata,omitempty"`
+	metav1.ObjectMeta `json:"metadata"`
 
 	Spec   LicenseAccountSpec   `json:"spec"`
 	Status LicenseAccountStatus `json:"status,omitzero"`
@@ -53,7 +53,7 @@ type LicenseAccountStatus struct {
 // LicenseAccountList is a list of accounts.
 type LicenseAccountList struct {
 	metav1.TypeMeta `json:",inline"`
-	metav1.ListMeta `json:"metadata,omitempty"`
+	metav1.ListMeta `json:"metadata"`
 
 	Items []LicenseAccount `json:"items"`
 }
@@ -61,7 +61,7 @@ type LicenseAccountList struct {
 // LicenseKey is an API key of a tenant, kept in the Secret of the same name and namespace.
 type LicenseKey struct {
 	metav1.TypeMeta   `json:",inline"`
-	metav1.ObjectMeta `json:"metadata,omitempty"`
+	metav1.ObjectMeta `json:"metadata"`
 
 	Spec   LicenseKeySpec   `json:"spec"`
 	Status LicenseKeyStatus `json:"status,omitzero"`
@@ -102,7 +102,7 @@ type Usage struct {
 // LicenseKeyList is a list of keys.
 type LicenseKeyList struct {
 	metav1.TypeMeta `json:",inline"`
-	metav1.ListMeta `json:"metadata,omitempty"`
+	metav1.ListMeta `json:"metadata"`
 
 	Items []LicenseKey `json:"items"`
 }

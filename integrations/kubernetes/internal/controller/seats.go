@@ -10,7 +10,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -145,7 +144,7 @@ func (o *operator) returnIfEnded(ctx context.Context, server *licenseclient.Clie
 		return false, err
 	default:
 		// Events that differ only in their message are merged, so this one names its pod as related.
-		related := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: name.Namespace, Name: name.Name, UID: uid}}
+		related := &corev1.Pod{Namespace: name.Namespace, Name: name.Name, UID: uid}
 		o.events.Eventf(key, related, corev1.EventTypeNormal, reasonEnded, "Return",
 			"Returned %s of %s for pod %s, which ended without doing so", lease.LeaseID, lease.ProductID, name.Name)
 	}

@@ -29,7 +29,7 @@ func checksum(key *tenant.Key, secret string) string {
 
 // secretOf returns a key's Secret, which has no UID if it does not exist yet.
 func (o *operator) secretOf(ctx context.Context, key *v1alpha1.LicenseKey) (*corev1.Secret, error) {
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
+	secret := &corev1.Secret{Namespace: key.Namespace, Name: key.Name}
 	switch err := o.live.Get(ctx, client.ObjectKeyFromObject(key), secret); {
 	case apierrors.IsNotFound(err):
 		return secret, controllerutil.SetControllerReference(key, secret, o.cached.Scheme(), controllerutil.WithBlockOwnerDeletion(false))

@@ -100,8 +100,8 @@ func (in Injector) inject(pod *corev1.Pod, namespace string, ranges []corev1.Lim
 	// It comes last, so that no seat is held while other init containers prepare the pod.
 	pod.Spec.InitContainers = append(pod.Spec.InitContainers, added)
 	pod.Spec.Volumes = append(pod.Spec.Volumes,
-		corev1.Volume{Name: keyVolume, VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: r.Key}}},
-		corev1.Volume{Name: seatVolume, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}})
+		corev1.Volume{Name: keyVolume, Secret: &corev1.SecretVolumeSource{SecretName: r.Key}},
+		corev1.Volume{Name: seatVolume, EmptyDir: &corev1.EmptyDirVolumeSource{}})
 	metav1.SetMetaDataLabel(&pod.ObjectMeta, v1alpha1.KeyLabel, r.Key)
 	// The volume is no reason for the cluster autoscaler to keep a node.
 	const disposable = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes"
@@ -187,6 +187,6 @@ func podEnv() []corev1.EnvVar {
 
 func secretEnv(secret, entry string) corev1.EnvVar {
 	return corev1.EnvVar{Name: entry, ValueFrom: &corev1.EnvVarSource{
-		SecretKeyRef: &corev1.SecretKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: secret}, Key: entry},
+		SecretKeyRef: &corev1.SecretKeySelector{Name: secret, Key: entry},
 	}}
 }

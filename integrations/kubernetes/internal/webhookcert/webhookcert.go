@@ -20,7 +20,6 @@ import (
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
@@ -72,7 +71,7 @@ func (k *Keeper) Ready(*http.Request) error {
 
 func (k *Keeper) ensure(ctx context.Context) error {
 	host := k.Name + "." + k.Namespace + ".svc"
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: k.Namespace, Name: k.Name + "-webhook"}}
+	secret := &corev1.Secret{Namespace: k.Namespace, Name: k.Name + "-webhook"}
 	parse := func() (tls.Certificate, error) {
 		return tls.X509KeyPair(secret.Data[corev1.TLSCertKey], secret.Data[corev1.TLSPrivateKeyKey])
 	}
