@@ -90,22 +90,21 @@ func TestPeerTellsUnsentFromUnknown(t *testing.T) {
 		_, err := p.call(context.Background(), methodClock, 0)
 		return err != nil && !isUnknown(err)
 	}, time.Minute, time.Millisecond, "nobody listens: never sent")
-	n := &Node{ctx: context.Background(), clock: newClock(time.Now, time.Second, time.Minute)}
-	n.fit = newFitness(n)
+	n := &Node{ctx: context.Background()}
 	testPort(t, "", "", n.serveForward, func(back *port) {
 		require.NoError(t, back.listener.Close())
 		back.listener, err = net.Listen("tcp", addr)
 		require.NoError(t, err)
 	})
-	_, err = p.call(context.Background(), methodClock, 0)
+	_, err = p.call(context.Background(), methodProbe, 0)
 	require.NoError(t, err, "it is back")
 	p.conn.mu.Lock()
 	p.conn.broken = true
 	p.conn.mu.Unlock()
-	_, err = p.call(context.Background(), methodClock, 0)
+	_, err = p.call(context.Background(), methodProbe, 0)
 	require.NoError(t, err, "the connection broke just before the call")
 	p.close()
-	_, err = p.call(context.Background(), methodClock, 0)
+	_, err = p.call(context.Background(), methodProbe, 0)
 	require.ErrorIs(t, err, ErrClosed)
 }
 

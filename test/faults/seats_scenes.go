@@ -11,7 +11,7 @@ const seatSceneTime = time.Minute
 
 // guests runs them with meanwhile beside them, and judges their visits as they end.
 func (f *faultRun) guests(ctx context.Context, meanwhile func(context.Context) error) (err error) {
-	if f.seats, err = newSeatWork(ctx, f.rig, f.work, false); err != nil {
+	if f.seats, err = newSeatWork(ctx, f.rig, f.work); err != nil {
 		return err
 	}
 	f.take(f.work.pools[0], 0, attemptTimeout) // a run without a plain checkout counts as empty
