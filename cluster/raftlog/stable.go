@@ -11,6 +11,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -28,7 +29,8 @@ import (
 //
 //	ballots: {"0":{"term":7,"vote_term":7,"candidate":"n2@10.0.0.2:7000"},"1":{…}}
 //
-// A group that is missing from it may have the keys of format4.go.
+// Releases before format 5 don't know that key, so it is used only after Share. A group that is missing from
+// it has the keys of format4.go.
 type StableStore struct {
 	db interface {
 		raft.StableStore
@@ -38,6 +40,8 @@ type StableStore struct {
 	log *slog.Logger
 	// Fail is called when a write fails: the node must end. May be nil.
 	Fail func(error)
+
+	shared atomic.Bool
 
 	mu      sync.Mutex
 	ballots map[GroupID]ballot // as the next transaction will store them
@@ -92,8 +96,12 @@ func (s *StableStore) readBallots() (err error) {
 	} else if err != nil {
 		return err
 	}
+	s.Share()
 	return json.Unmarshal(value, &s.ballots)
 }
+
+// Share lets groups share transactions from now on, also after a restart. No release before format 5 may use the file afterwards.
+func (s *StableStore) Share() { s.shared.Store(true) }
 
 // writeSum writes the file's checksum. Without it the file still serves.
 func (s *StableStore) writeSum() {
@@ -138,8 +146,12 @@ func (s *StableStore) Group(id GroupID) (*Stable, error) {
 }
 
 // write replaces a group's ballot durably.
-func (s *StableStore) write(id GroupID, b ballot) error {
-	err := s.writeShared(id, b)
+func (s *StableStore) write(id GroupID, old, next ballot) (err error) {
+	if s.shared.Load() {
+		err = s.writeShared(id, next)
+	} else {
+		err = s.writeKeys(id, old, next)
+	}
 	s.sum.timer.Reset(sumDelay)
 	if err != nil && s.Fail != nil {
 		s.Fail(fmt.Errorf("write %s: %w", s.sum.path, err))

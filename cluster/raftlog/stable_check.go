@@ -22,7 +22,8 @@ import (
 //	+-------------------+------------------------+
 //
 // It is written sumDelay after an election, so that no vote waits for it. If stable.db is of a
-// later transaction, because the node was killed before that, it is taken as it is.
+// later transaction, because the node was killed before that or went back to the first release,
+// it is taken as it is.
 const sumDelay = time.Second
 
 // sumFile keeps stable.sum.

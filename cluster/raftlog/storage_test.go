@@ -175,6 +175,7 @@ func (f stableFiles) reopen(t *testing.T, dir string) (map[GroupID]ballot, error
 func TestStableStoreNoticesFlippedBits(t *testing.T) {
 	t.Parallel()
 	s, path := openStable(t)
+	s.Share()
 	copies := t.TempDir()
 	for term := uint64(1); term <= 9; term++ {
 		s.writeSum()

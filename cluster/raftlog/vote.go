@@ -99,7 +99,7 @@ func (g *Stable) write(change func(*ballot)) error {
 	if next == g.stored {
 		return nil
 	}
-	if err := g.store.write(g.id, next); err != nil {
+	if err := g.store.write(g.id, g.stored, next); err != nil {
 		return err
 	}
 	g.stored = next

@@ -1,6 +1,7 @@
 package raftlog
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -15,6 +16,7 @@ import (
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"github.com/stretchr/testify/require"
+	"go.etcd.io/bbolt"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/logtest"
 )
@@ -30,6 +32,10 @@ func (k *killable) Set(key, value []byte) error {
 	err := k.BoltStore.Set(key, value)
 	k.left = append(k.left, failureless(os.ReadFile(k.path)))
 	return err
+}
+
+func (k *killable) SetUint64(key []byte, value uint64) error {
+	return k.Set(key, binary.BigEndian.AppendUint64(nil, value))
 }
 
 // killableOf makes a store's file killable.
@@ -76,8 +82,38 @@ func startVoter(t *testing.T, s *StableStore) (votes func(candidate string, term
 	}
 }
 
+// A replica that voted for "old" in term 4 is killed after each write of its vote for "new" in term 7.
+// Started again, it gives no second vote in either term, and takes none for one that it has never given.
+func TestVoteSurvivesAKillAfterEachWrite(t *testing.T) {
+	s := stableWith(t, nil)
+	file := killableOf(s)
+	votes := startVoter(t, s)
+	require.True(t, votes("old", 4, 1))
+	require.True(t, votes("new", 7, 1))
+	require.Len(t, file.left, 6, "each vote writes the current term, its candidate and its term")
+	for i, left := range file.left[3:] {
+		answered, votes := i == 2, startVoter(t, stableWith(t, left))
+		require.False(t, votes("new", 4, 1), "write %d: a second vote in the earlier term", i)
+		require.False(t, votes("old", 7, 0), "write %d: killed between the two, it votes for one whose log is behind", i)
+		require.Equal(t, !answered, votes("other", 7, 1), "write %d", i)
+		require.Equal(t, answered, votes("new", 7, 1), "write %d: one vote in the term", i)
+	}
+
+	// Earlier releases read the bucket of raft-boltdb themselves.
+	path := filepath.Join(t.TempDir(), "stable.db")
+	require.NoError(t, os.WriteFile(path, file.left[5], 0o600))
+	db := failureless(bbolt.Open(path, 0o600, nil))
+	defer db.Close()
+	require.NoError(t, db.View(func(tx *bbolt.Tx) error {
+		conf := tx.Bucket([]byte("conf"))
+		require.Equal(t, []string{"\x00\x00\x00\x00\x00\x00\x00\x07", "new"}, []string{string(conf.Get([]byte("g1/LastVoteTerm"))), string(conf.Get([]byte("g1/LastVoteCand")))})
+		return nil
+	}))
+}
+
 func TestSharedVoteIsOneWrite(t *testing.T) {
 	s := stableWith(t, nil)
+	s.Share()
 	file := killableOf(s)
 	votes := startVoter(t, s)
 	require.True(t, votes("old", 4, 1))
@@ -96,9 +132,8 @@ func TestSharedVoteIsOneWrite(t *testing.T) {
 func TestGroupsThatVoteAtOnceShareAWrite(t *testing.T) {
 	const groups = 16
 	s := stableWith(t, nil)
-	for _, g := range []string{"g0/", "g99/"} { // as up to format 4
-		require.NoError(t, errors.Join(s.db.SetUint64([]byte(g+"CurrentTerm"), 3), s.db.SetUint64([]byte(g+"LastVoteTerm"), 3), s.db.Set([]byte(g+"LastVoteCand"), []byte("only before"))))
-	}
+	require.NoError(t, errors.Join(vote(failureless(s.Group(0)), 2, "before"), vote(failureless(s.Group(99)), 3, "only before")))
+	s.Share()
 	file := killableOf(s)
 	s.sum.order.Lock() // as during an earlier write
 	var voting sync.WaitGroup
@@ -112,6 +147,7 @@ func TestGroupsThatVoteAtOnceShareAWrite(t *testing.T) {
 	require.Len(t, file.left, 1)
 
 	again := stableWith(t, file.left[0])
+	require.True(t, again.shared.Load(), "a group's own keys are out of date from now on")
 	for id := range GroupID(groups) {
 		require.Equal(t, ballot{5, 5, fmt.Sprint("n", id)}, failureless(again.Group(id)).stored)
 	}
