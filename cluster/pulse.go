@@ -29,6 +29,9 @@ func (n *Node) pulse() {
 			n.resignAll() // leases get a fresh start: nobody could renew them
 		}
 		n.fit.beat(now)
+		if n.Format() >= n.cfg.OldestFormat {
+			n.stable.Share()
+		}
 		n.metrics.late(pause - every)
 		if late.often(now, pause-every > n.cfg.Tuning.ElectionTimeout/2) {
 			n.log.Warn("this process often gets CPU time too late, which can cost groups their leaders: give it more, or set a longer --election-timeout on all nodes",

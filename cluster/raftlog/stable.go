@@ -29,8 +29,8 @@ import (
 //
 //	ballots: {"0":{"term":7,"vote_term":7,"candidate":"n2@10.0.0.2:7000"},"1":{…}}
 //
-// Releases before format 5 don't know that key, so it is used only after Share. A group that is missing from
-// it has the keys of format4.go.
+// Releases before format 5 don't know that key, and still open a folder that isn't switched. They would forget terms and
+// votes, and elect two leaders in one term. So it is used only after Share, and a group that it lacks has the keys of format4.go.
 type StableStore struct {
 	db interface {
 		raft.StableStore
