@@ -1,8 +1,8 @@
 package cluster_test
 
 import (
-	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"net"
 	"os"
@@ -142,16 +142,16 @@ func TestVotesAreForNodesNotAddresses(t *testing.T) {
 	for _, name := range r.names {
 		db, err := bbolt.Open(filepath.Join(r.dir, name, "stable.db"), 0o600, nil)
 		require.NoError(t, err)
+		var ballots map[string]struct{ Candidate string }
 		require.NoError(t, db.View(func(tx *bbolt.Tx) error {
-			return tx.Bucket([]byte("conf")).ForEach(func(k, v []byte) error {
-				if bytes.HasSuffix(k, []byte("LastVoteCand")) && len(v) > 0 {
-					votes = append(votes, string(v))
-				}
-				return nil
-			})
+			return json.Unmarshal(tx.Bucket([]byte("conf")).Get([]byte("ballots")), &ballots)
 		}))
+		for _, b := range ballots {
+			votes = append(votes, b.Candidate)
+		}
 		require.NoError(t, db.Close())
 	}
+	votes = slices.DeleteFunc(votes, func(vote string) bool { return vote == "" })
 	require.NotEmpty(t, votes)
 	for _, vote := range votes {
 		node, at, _ := strings.Cut(vote, "@")

@@ -114,21 +114,23 @@ func TestPauseOfAllDisks(t *testing.T) {
 			term, leads := leader.Term(1), r.state("n1", 1).Leads
 			release := hold(r.names...)
 			answers := make(chan error)
-			for _, id := range []string{"b", "c"} {
+			for i := range cluster.EntriesInFlight + 1 {
 				go func() {
-					_, err := leader.Propose(t.Context(), 1, add(id, 1))
+					_, err := leader.Propose(t.Context(), 1, add(fmt.Sprint("b", i), 1))
 					answers <- err
 				}()
-				require.Eventually(t, func() bool { return leader.Fitness().Disk().Write > time.Second/2 }, time.Minute, time.Millisecond)
+				require.Eventually(t, func() bool { return i == cluster.EntriesInFlight || cluster.OnWay(leader, 1) == i+1 }, time.Minute, time.Millisecond)
 			}
-			require.ErrorIs(t, <-answers, cluster.ErrNoLeader, "the second would be stamped after the pause, before the fresh start")
+			require.ErrorIs(t, <-answers, cluster.ErrNoLeader, "the last would be stamped after the pause, before the fresh start")
 			require.Empty(t, leader.Groups(t.Context())[1].Leader)
 			for _, n := range r.nodes {
 				require.Eventually(t, func() bool { return errors.Is(n.CheckRoutes(), cluster.ErrDisksPaused) }, time.Minute, 10*time.Millisecond)
 			}
 			release()
-			require.NoError(t, <-answers)
-			require.EqualValues(t, 3, r.propose("n1", 1, add("c", 1)))
+			for range cluster.EntriesInFlight {
+				require.NoError(t, <-answers)
+			}
+			require.EqualValues(t, cluster.EntriesInFlight+2, r.propose("n1", 1, add("c", 1)))
 			require.Equal(t, term, leader.Term(1))
 			require.Equal(t, leads+1, r.state("n1", 1).Leads)
 			for _, name := range r.names {

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"strings"
+	"time"
 
 	"github.com/hashicorp/raft"
 	"github.com/prometheus/client_golang/prometheus"
@@ -72,4 +73,17 @@ func Gathered(registry *prometheus.Registry) map[string]float64 {
 		}
 	}
 	return all
+}
+
+const EntriesInFlight = entriesInFlight
+
+// OnWay returns how many entries a group has in flight, once the last has been for entryGap; until then 0.
+func OnWay(n *Node, id GroupID) int {
+	b := n.group(id).batch
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if len(b.onWay) == 0 || time.Since(b.onWay[len(b.onWay)-1].taken) < entryGap {
+		return 0
+	}
+	return len(b.onWay)
 }

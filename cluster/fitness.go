@@ -153,7 +153,7 @@ func (f *Fitness) wasSlow(id string, within time.Duration) bool {
 	return time.Since(f.slowAt[id]) < within
 }
 
-// speeds returns how long each peer's writes take. Those that don't tell count as instant, or are left out.
+// speeds returns how long each peer's writes take.
 func (f *Fitness) speeds() (writes []time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

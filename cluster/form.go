@@ -123,6 +123,7 @@ func (n *Node) placementJSON() ([]byte, error) {
 func (n *Node) form(ctx context.Context) error {
 	ticker := time.NewTicker(100 * time.Millisecond)
 	defer ticker.Stop()
+	warned := time.Now()
 	for {
 		n.mu.Lock()
 		placed := n.placed
@@ -138,7 +139,10 @@ func (n *Node) form(ctx context.Context) error {
 		if errors.Is(err, errOtherCluster) || errors.Is(err, errJoinToken) || errors.As(err, &unfit) {
 			return err
 		}
-		if err != nil {
+		if errors.Is(err, errUnswitched) && time.Since(warned) > lonelyWarning {
+			warned = time.Now()
+			n.log.Warn("this node can't join yet", "err", err)
+		} else if err != nil {
 			n.log.Debug("form or join the cluster", "err", err)
 		}
 		select {
@@ -218,7 +222,7 @@ func (n *Node) admitted(ctx context.Context, joins *placement) error {
 		return nil
 	}
 	if used < n.cfg.OldestFormat {
-		return errors.New("the cluster has not switched its data yet")
+		return errUnswitched
 	}
 	incarnation, err := n.cfg.Admit(ctx)
 	if err != nil {
@@ -508,6 +512,9 @@ func (n *Node) loadPlacement() error {
 func (n *Node) openGroups(p *placement) error {
 	n.changing.Lock()
 	defer n.changing.Unlock()
+	if p.Format >= n.cfg.OldestFormat {
+		n.stable.Share()
+	}
 	for _, id := range p.Dropping {
 		if err := n.finishDrop(id); err != nil {
 			return err

@@ -466,7 +466,7 @@ func (n *Node) Shutdown(ctx context.Context) error {
 	errs := make([]error, len(groups))
 	var closing sync.WaitGroup
 	for i, g := range groups {
-		closing.Go(func() { ; errs[i] = g.close() })
+		closing.Go(func() { errs[i] = g.close() })
 	}
 	closing.Wait()
 	n.mu.Lock()

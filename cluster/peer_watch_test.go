@@ -18,7 +18,7 @@ func (p *peer) shift(t *testing.T, by time.Duration) *peerConn {
 	return c
 }
 
-// An earlier release keeps its connections for ever, so their counters wrap.
+// A connection's counters wrap.
 func TestAgeOfAConnectionMakesNoDifference(t *testing.T) {
 	for _, age := range []time.Duration{sentWraps/2 - time.Second, sentWraps - time.Second, 50 * 24 * time.Hour, 74*sentWraps - time.Second} {
 		simulate(t, func(t *testing.T, s *sim) {

@@ -49,9 +49,3 @@ func TestSharedPipelineCapsTheCommitIndex(t *testing.T) {
 		require.ErrorIs(t, failureOf(p.AppendEntries(&raft.AppendEntriesRequest{Entries: []*raft.Log{{Type: noEntry}}}, nil)), raft.ErrLogNotFound)
 	})
 }
-
-type addressOf struct{ *port }
-
-func (a addressOf) ServerAddr(raft.ServerID) (raft.ServerAddress, error) {
-	return nodeAddress(a.node, a.listener.Addr().String()), nil
-}

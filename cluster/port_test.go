@@ -100,37 +100,34 @@ func TestHowAPeerIsGreeted(t *testing.T) {
 		own := &comparer{own: &chronicle{reigns: history{{1, 2, 1, 1}}}, metric: n.metrics.group(7).differing, differing: map[string]bool{}, warn: func(string) {}}
 		stream := n.port.stream(7, own, onDisk)
 		for _, c := range []struct {
-			replies []string // to one greeting each
+			reply   string // to one greeting each
 			failure string
 			takes   time.Duration
 		}{
-			{replies: []string{"\x00\x00\x00"}},
-			{replies: []string{"\x04", "\x00"}}, // a release that keeps no history
-			{replies: []string{"\x09"}, failure: "greet there: peer refused the connection (9)"},
-			{replies: []string{string(appendHistory([]byte{0}, history{{1, 2, 1, 2}}))}, failure: "from another time"},
-			{replies: []string{""}, failure: "timeout", takes: time.Second},
-			{replies: []string{"\x00"}, failure: "timeout", takes: time.Second},
+			{reply: "\x00\x00\x00"},
+			{reply: "\x09", failure: "greet there: peer refused the connection (9)"},
+			{reply: string(appendHistory([]byte{0}, history{{1, 2, 1, 2}})), failure: "from another time"},
+			{reply: "", failure: "timeout", takes: time.Second},
+			{reply: "\x00", failure: "timeout", takes: time.Second},
 		} {
-			greeted := 0
 			var open atomic.Int32
 			n.port.connect = func(addr string, timeout time.Duration) (net.Conn, error) {
 				require.Equal(t, []any{"there", time.Second}, []any{addr, timeout})
 				near, far := net.Pipe()
-				want, reply := "CLN1"+"HN"[greeted:][:1]+"\x00\x00\x00\x07\x03one"+string(proof[:])+"\x02n2", c.replies[greeted]
-				greeted++
+				want := "CLN1H\x00\x00\x00\x07\x03one" + string(proof[:]) + "\x02n2"
 				open.Add(1)
 				go func() {
 					defer open.Add(-1)
 					greeting := make([]byte, 100)
 					require.Equal(t, want, string(greeting[:failureless(far.Read(greeting))]))
-					_, _ = io.Copy(far, strings.NewReader(reply))
+					_, _ = io.Copy(far, strings.NewReader(c.reply))
 					_, _ = io.Copy(io.Discard, far)
 				}()
 				return near, nil
 			}
 			began := time.Now()
 			conn, err := stream.Dial("n2@there", time.Minute)
-			require.Equal(t, []any{len(c.replies), c.takes}, []any{greeted, time.Since(began)})
+			require.Equal(t, c.takes, time.Since(began))
 			if c.failure == "" {
 				require.NoError(t, err)
 				s.pass(time.Minute)

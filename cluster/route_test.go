@@ -146,12 +146,12 @@ func TestNodesAskEachOther(t *testing.T) {
 			require.Equal(t, 500*time.Millisecond, time.Since(began))
 		}
 
-		a, b, c, first := Subject{"disk", "n2"}, Subject{"node", "n1"}, Subject{"node", "n2"}, time.Now().UTC()
+		a, b, c, first := Subject{"disk", "n2"}, Subject{"node", "n1"}, Subject{"node", "n2"}, time.Now().Round(0)
 		n2.Observe(map[Subject]string{c: "up", b: "up", a: "full"})
 		s.pass(time.Second)
-		then := time.Now().UTC()
+		then := time.Now().Round(0)
 		n2.Observe(map[Subject]string{c: "up", b: "up", a: "fine"})
-		require.Equal(t, []time.Time{first, then, {}}, []time.Time{n2.Since(b, "up"), n2.Since(a, "fine"), n2.Since(a, "full")})
+		require.Equal(t, []time.Time{first.UTC(), then.UTC(), {}}, []time.Time{n2.Since(b, "up"), n2.Since(a, "fine"), n2.Since(a, "full")})
 		require.Equal(t, map[string][]Span{
 			"n1": nil, "n2": {{a, "full", first, then}, {b, "up", first, time.Time{}}, {c, "up", first, time.Time{}}, {a, "fine", then, time.Time{}}}, "n3": nil, "n4": nil,
 		}, n1.Past(t.Context()))

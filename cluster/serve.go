@@ -21,7 +21,7 @@ func (n *Node) serveForward(conn net.Conn, began time.Time) {
 	defer conn.Close()
 	w := &replyWriter{conn: conn, wake: make(chan struct{}, 1)}
 	var writer, requests sync.WaitGroup
-	writer.Go(func() { ; w.run() })
+	writer.Go(w.run)
 
 	ctx, cancel := context.WithCancel(n.ctx)
 	defer cancel()

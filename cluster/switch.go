@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,6 +10,8 @@ import (
 
 // A cluster serves only in Config.OldestFormat or later. Its nodes open older data, and switch it once all of them
 // are there. They never work with a node that doesn't know that format, so there is no rolling upgrade from one.
+
+var errUnswitched = errors.New("the cluster has not switched its data yet: run 'cluster status' at a node that has its data")
 
 // Switch is what a cluster with older data has to do before it serves.
 type Switch struct {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/cluster"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/files/atomicfile"
@@ -27,7 +28,11 @@ func (s *Shard) Restored() license.Restore {
 // must name the new era, so it waits for the directory. It also waits for the switch of old data: leases get
 // their fresh start when a term opens, and nobody can extend them before the switch.
 func (s *Shard) MayLead(group cluster.GroupID) bool {
-	return group == DirectoryGroup || s.record.Load() != nil || s.node.Succeeds() == "" && s.node.AwaitedSwitch() == nil
+	if group == DirectoryGroup || s.record.Load() != nil {
+		return true
+	}
+	switched := s.Format() >= fsm.OldestServedFormat || s.node.Holds(DirectoryGroup) && s.node.AwaitedSwitch() == nil
+	return switched && s.node.Succeeds() == ""
 }
 
 // succeed makes the state that this node has taken over from an earlier cluster that of the present one, and

@@ -136,7 +136,7 @@ func (s *clusterStatus) unswitched(g *mgmt.Group) string {
 	if g.Leader != nil || s.Groups[0].Leader == nil || s.Format >= int64(fsm.OldestServedFormat) {
 		return ""
 	}
-	return "Waiting for the switch of an earlier release's data: %s. Its tenants can't check out until then: see below."
+	return "Waiting for the switch of an earlier release's data: %s. Its tenants can't check out. 'cluster upgrade' names the nodes that it waits for."
 }
 
 // weakness says what is wrong with a group, with %s in place of its name; empty: nothing.
