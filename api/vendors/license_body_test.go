@@ -44,7 +44,6 @@ func TestDaysAsProgramsWriteThem(t *testing.T) {
 // TestEachTermIsAmendedAlone: an amendment has the term that its body names, and no other.
 func TestEachTermIsAmendedAlone(t *testing.T) {
 	type (
-		terms    = license.Terms
 		contract = license.Contract
 		seats    = license.SeatTerms
 	)

@@ -140,13 +140,13 @@ func reference(openAPI []byte, readers func(method, path string) []Reader, now t
 	var start strings.Builder
 	start.WriteString("# API reference\n\n")
 	for _, part := range parts {
-		start.WriteString(fmt.Sprintf("- [API for %s](%[1]s.md). %s\n", part.reader, part.about))
+		fmt.Fprintf(&start, "- [API for %s](%[1]s.md). %s\n", part.reader, part.about)
 		var overview strings.Builder
-		overview.WriteString(fmt.Sprintf("# API for %s\n\n%s\n\n", part.reader, part.about))
+		fmt.Fprintf(&overview, "# API for %s\n\n%s\n\n", part.reader, part.about)
 		for _, tag := range spec.get("tags").items() {
 			name, about := tag.get("name").Value, line(tag)
 			if file := string(part.reader) + "/" + name; routes[file] != "" {
-				overview.WriteString(fmt.Sprintf("- [%s](%s.md). %s\n", capital(name), file, about))
+				fmt.Fprintf(&overview, "- [%s](%s.md). %s\n", capital(name), file, about)
 				pages[referenceFolder+file+".md"] = fmt.Appendf(nil, "# %s\n\n%s\n%s", capital(name), about, routes[file])
 			}
 		}

@@ -315,12 +315,12 @@ func (f *faultRun) progress(ctx context.Context) {
 
 func tellStrike(s strike) string {
 	var line strings.Builder
-	line.WriteString(fmt.Sprintf("%6.1f s %s of %s", s.AtSeconds, s.Kind, s.Target))
+	fmt.Fprintf(&line, "%6.1f s %s of %s", s.AtSeconds, s.Kind, s.Target)
 	if !s.Effective {
 		line.WriteString(", without effect")
 	}
 	for _, o := range s.Outages {
-		line.WriteString(fmt.Sprintf(" · group %s back after %.0f ms", o.Group, o.Millis))
+		fmt.Fprintf(&line, " · group %s back after %.0f ms", o.Group, o.Millis)
 	}
 	if s.Detail != "" {
 		line.WriteString(" · " + s.Detail)

@@ -177,14 +177,14 @@ func (v *topView) add(seen *mgmt.Traffic, tenants map[string]*topTenant) {
 // print prints the first rows.
 func (v *topView) print(w io.Writer, rows int) error {
 	var line strings.Builder
-	line.WriteString(fmt.Sprintf("Requests a second: %s, refused: %s.", rate(v.Requests), rate(v.Refused)))
+	fmt.Fprintf(&line, "Requests a second: %s, refused: %s.", rate(v.Requests), rate(v.Refused))
 	for _, t := range v.Tenants {
 		if t.Requests > v.Requests/2 && len(v.Tenants) > 1 {
-			line.WriteString(fmt.Sprintf(" %.0f %% are of %s.", 100*t.Requests/v.Requests, t.name()))
+			fmt.Fprintf(&line, " %.0f %% are of %s.", 100*t.Requests/v.Requests, t.name())
 		}
 	}
 	for _, node := range slices.Sorted(maps.Keys(v.Missing)) {
-		line.WriteString(fmt.Sprintf("\nWithout %s: %s", node, v.Missing[node]))
+		fmt.Fprintf(&line, "\nWithout %s: %s", node, v.Missing[node])
 	}
 	if _, err := fmt.Fprintln(w, line.String()+"\n"); err != nil {
 		return err

@@ -241,9 +241,9 @@ func (r *refusal) Error() string {
 		between = ", "
 	}
 	if r.Code != "" {
-		msg.WriteString(fmt.Sprintf(" (%d %s)", r.Status, r.Code))
+		fmt.Fprintf(&msg, " (%d %s)", r.Status, r.Code)
 	} else {
-		msg.WriteString(fmt.Sprintf(" (%d)", r.Status))
+		fmt.Fprintf(&msg, " (%d)", r.Status)
 	}
 	switch {
 	case !r.is(core.Unauthenticated):

@@ -73,10 +73,10 @@ var CommonMembers = regexp.MustCompile(`^\{"type":"[^"]*","title":"[^"]*","statu
 func TakeRefusal(r *fasthttp.Response) string {
 	defer r.Reset()
 	var text strings.Builder
-	text.WriteString(fmt.Sprint(r.StatusCode(), " ", strings.TrimSuffix(CommonMembers.ReplaceAllString(string(r.Body()), ""), ",")))
+	fmt.Fprint(&text, r.StatusCode(), " ", strings.TrimSuffix(CommonMembers.ReplaceAllString(string(r.Body()), ""), ","))
 	for _, name := range []string{"Retry-After", "Www-Authenticate", "Connection", wire.HeaderApplied} {
 		if value := r.Header.Peek(name); len(value) > 0 {
-			text.WriteString(fmt.Sprintf(" %s: %s", name, value))
+			fmt.Fprintf(&text, " %s: %s", name, value)
 		}
 	}
 	return text.String()

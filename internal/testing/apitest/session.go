@@ -111,14 +111,14 @@ func (s *Session) loggedIn(account *Pool, who, role string) string {
 func (s *Session) Show(r *Reply) string {
 	if r.Header.Get("Content-Type") == wire.TypeProblem {
 		var text strings.Builder
-		text.WriteString(fmt.Sprintf("%d %s: %s", r.StatusCode, r.Text("code"), r.Text("detail")))
+		fmt.Fprintf(&text, "%d %s: %s", r.StatusCode, r.Text("code"), r.Text("detail"))
 		for _, e := range AsList(r.Body["errors"]) {
 			e := e.(map[string]any)
 			at := e["pointer"]
 			if at == nil {
 				at = fmt.Sprint("?", cmp.Or(e["parameter"], e["header"]))
 			}
-			text.WriteString(fmt.Sprintf("\n  %v %v", at, e["detail"]))
+			fmt.Fprintf(&text, "\n  %v %v", at, e["detail"])
 		}
 		return s.Steady(text.String()) + "\n"
 	}

@@ -53,11 +53,11 @@ func (n *loopback) lay() error {
 				return err
 			}
 		}
-		commands.WriteString(fmt.Sprintf(`link set %[1]s mtu 65000 txqueuelen 10000 up
+		fmt.Fprintf(&commands, `link set %[1]s mtu 65000 txqueuelen 10000 up
 route add 127.0.0.0/8 dev %[1]s table %[2]d
 rule add pref 10 iif lo from %[3]s lookup %[2]d
 rule add pref 10 iif lo to %[3]s lookup %[2]d
-`, name, l.host, l.address()))
+`, name, l.host, l.address())
 	}
 	ip := exec.Command("ip", "-batch", "-")
 	ip.Stdin = strings.NewReader(commands.String())
