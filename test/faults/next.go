@@ -63,11 +63,13 @@ func buildNext(ctx context.Context, dir string) (string, error) {
 	next := filepath.Join(dir, "next")
 	defer func() { _ = os.RemoveAll(next) }()
 	replaced := map[string]string{}
-	for file := range nextCodecs {
-		folder := filepath.Dir(file)
+	for _, folder := range []string{"fsm", "internal/codecgen"} {
 		if err := os.CopyFS(filepath.Join(next, folder), os.DirFS(filepath.Join(source, folder))); err != nil {
 			return "", err
 		}
+	}
+	if err := runGo(ctx, next, "mod", "init", "github.com/cloudlicenses/cloudlicenses"); err != nil { // for the generator
+		return "", err
 	}
 	if err := editNext(source, next, replaced); err != nil {
 		return "", err
