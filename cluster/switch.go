@@ -9,7 +9,7 @@ import (
 )
 
 // A cluster serves only in Config.OldestFormat or later. Its nodes open older data, and switch it once all of them
-// are there. They never work with a node that doesn't know that format, so there is no rolling upgrade from one.
+// are there. A node that doesn't know that format is no member and gets no calls, so there is no rolling upgrade from it.
 
 var errUnswitched = errors.New("the cluster has not switched its data yet: run 'cluster status' at a node that has its data")
 
