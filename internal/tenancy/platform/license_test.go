@@ -271,11 +271,14 @@ func TestRevocationDropsANoticeThatWaits(t *testing.T) {
 		{directory.License{Status: revoked, Notice: directory.NoticeAtTenant, Revision: 1, Synced: 1}, nil},
 		{directory.License{Status: core.LicenseSuspended, Notice: directory.NoticeAtTenant}, nil},
 	} {
-		c.license.TenantID, c.license.VendorID, c.license.NoticeKey = "mercedes", "vector", key
+		c.license.ID, c.license.TenantID, c.license.VendorID, c.license.NoticeKey = "lic-1", "mercedes", "vector", key
+		shardtest.DirectoryQuery(s, directory.QueryProduct, func(*directory.GetProduct) directory.ProductResult {
+			return directory.ProductResult{Licenses: []directory.License{c.license}}
+		})
 		shardtest.DirectoryQuery(s, directory.QueryLicense, func(*directory.GetLicense) directory.LicenseResult {
 			return directory.LicenseResult{License: c.license}
 		})
-		require.NoError(t, errorOf(change(t.Context(), s.Shard, &directory.GetProduct{}, false, func(*deal.Draft) error { return nil })))
+		require.NoError(t, errorOf(change(t.Context(), s.Shard, &directory.GetProduct{ID: "lic-1"}, false, func(*deal.Draft) error { return nil })))
 		require.Equal(t, c.want, notices(s.Commands(), key))
 	}
 }
