@@ -55,7 +55,7 @@ func (j *journal) Apply(e Entry) ([][]byte, error) {
 	if !e.WantResults {
 		return nil, nil
 	}
-	return e.Commands, nil
+	return slices.Clone(e.Commands), nil // the next entry reuses that list
 }
 
 func (j *journal) now() journalState {
