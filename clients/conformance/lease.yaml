@@ -28,18 +28,6 @@ a lease that the administrator releases is lost, whatever the grace period:
       ok: {lost: true}
     - saw: {op: checkout, count: 1}
 
-a lease that has expired is lost:
-  case: Expiry
-  heartbeat_ms: 300
-  steps:
-    - open: {root_key: "${cluster_root}", vendor_id: "${vendor}"} # or else an agent would replace it
-    - checkout: {user: alice}
-      as: a
-    - expire: "${a.id}"
-    - lost: a
-      error: {kind: refused, code: lease_expired}
-    - saw: {op: checkout, count: 1}
-
 a lease lapses after its TTL while the server hangs:
   case: Outage
   ttl_ms: 4000
@@ -91,7 +79,7 @@ within the grace period the application goes on, and gets a seat again:
 the new seat is the one that is returned:
   heartbeat_ms: 300
   steps:
-    - open: {grace_ms: 3600000}
+    - open: {}
     - checkout: {user: alice}
       as: a
     - fault: {op: checkout, do: hold}
@@ -107,7 +95,7 @@ the new seat is the one that is returned:
 a new seat whose grant was never heard of is returned:
   heartbeat_ms: 300
   steps:
-    - open: {grace_ms: 3600000, timeout_ms: 4000}
+    - open: {timeout_ms: 4000}
     - checkout: {user: alice}
       as: a
     - fault: {op: checkout, do: cut, after: true}
@@ -120,35 +108,6 @@ a new seat whose grant was never heard of is returned:
     - saw: {op: checkout, keys: 2}
     - saw: {op: return, with: {lease_id: lease-2}}
     - seats: 0
-
-a seat that somebody else has taken meanwhile is lost:
-  case: Replacement
-  heartbeat_ms: 300
-  steps:
-    - {app: away, open: {grace_ms: 3600000}}
-    - fault: {op: heartbeat, do: cut}
-    - {app: away, checkout: {user: alice}, as: a}
-    - expire: "${a.id}"
-    - {app: here, open: {server_url: "${other}"}}
-    - {app: here, checkout: {user: bob}}
-    - heal: true
-    - lost: a
-      error: {kind: refused, code: license_unavailable}
-    - seats: 1
-
-a replacement names the lease that it replaces:
-  case: Replacement
-  heartbeat_ms: 300
-  steps:
-    - open: {grace_ms: 3600000}
-    - {checkout: {user: alice, ttl_seconds: 120}, as: a}
-    - expire: lease-1
-    - saw: {op: heartbeat, reply: {lease_id: lease-2}}
-    - expire: lease-2
-    - saw: {op: heartbeat, reply: {lease_id: lease-3}}
-    - saw: {op: checkout, key: "replaces:lease-1:120:…"}
-    - saw: {op: checkout, key: "replaces:lease-2:120:…"}
-    - seats: 1
 
 a lease that is returned as crashed is not replaced:
   case: Given back
@@ -164,12 +123,42 @@ nor is a returned lease that is said to have expired:
   case: Given back
   heartbeat_ms: 300
   steps:
-    - open: &verified {grace_ms: 3600000, root_key: "${cluster_root}", vendor_id: "${vendor}"}
+    - open: &verified {root_key: "${cluster_root}", vendor_id: "${vendor}"}
     - fault: {op: heartbeat, do: cut, until: returned}
     - fault: &expired {op: heartbeat, do: refuse, status: 410, body: {code: lease_expired}}
     - {checkout: {user: alice}, as: a}
     - release: "${a.id}"
     - reach: returned
+    - {lost: a, error: {kind: refused, code: lease_released}}
+    - seats: 0
+
+nor is it bought again:
+  heartbeat_ms: 300
+  overage: 1
+  steps:
+    - open: {<<: *verified, grace_ms: 3600000}
+    - fault: {op: heartbeat, do: cut, until: returned}
+    - fault: *expired
+    - {checkout: {user: alice}, as: a}
+    - release: "${a.id}"
+    - fault: {op: checkout, do: refuse, times: 1, status: 409, body: {code: overage_declined}}
+    - reach: returned
+    - {lost: a, error: {kind: refused, code: lease_released}}
+    - seats: 0
+
+nor is an idle seat that was taken back:
+  heartbeat_ms: 200
+  steps:
+    - {app: idle, open: *verified}
+    - {app: idle, checkout: {user: alice}, as: a}
+    - {app: idle, idle: {lease: a, idle: true}}
+    - saw: {op: heartbeat, with: {idle: true}, at_least: 3}
+    - fault: {op: heartbeat, do: cut, until: free}
+    - fault: *expired
+    - {app: busy, open: {server_url: "${other}"}}
+    - {app: busy, checkout: {user: bob, wait_ms: 600000}, as: b}
+    - {app: busy, return: {lease: b}}
+    - reach: free
     - {lost: a, error: {kind: refused, code: lease_released}}
     - seats: 0
 
@@ -198,7 +187,7 @@ a grant after an outage has its whole TTL:
   ttl_ms: 4000
   heartbeat_ms: 500
   steps:
-    - open: {<<: *verified, grace_ms: 0}
+    - open: *verified
     - fault: {op: checkout, do: cut}
     - {checkout: {user: alice}, as: a, later: true}
     - {checkout: {user: bob, wait_ms: 60000}, as: b, later: true}
@@ -250,16 +239,16 @@ a refusal that has passed leaves the grace period:
 
 after a long sleep the network has time to return:
   case: Sleep
-  ttl_ms: 3000
+  ttl_ms: 15000
   heartbeat_ms: 500
   steps:
-    - open: {grace_ms: 16000, attempt_timeout_ms: 2500}
+    - open: {attempt_timeout_ms: 2500}
     - {checkout: {user: alice}, as: a}
     - saw: {op: heartbeat}
     - fault: {do: cut}
     - expire: "${a.id}"
-    - sleep_ms: 19500
-    - saw: {op: heartbeat, span_ms: 22500}
+    - sleep_ms: 15500
+    - saw: {op: heartbeat, span_ms: 19500}
     - heal: true
     - saw: {op: heartbeat, reply: {lease_id: lease-2}}
     - {state: {lease: a}, ok: {lost: false}}
@@ -316,14 +305,6 @@ a forked child has no seat, and leaves its parent's alone:
     - {fork: {lease: b}, ok: {lost: true}}
     - {state: {lease: a}, ok: {lost: false}}
     - saw: {op: return, count: 0}
-
-a program's end returns its seat:
-  case: Exit
-  steps:
-    - open: {}
-    - checkout: {user: alice}
-    - end: true
-    - seats: 0
 
 a checkout says why it skips a borrowed seat:
   case: Skipped seat

@@ -133,7 +133,7 @@ a seat that was waited for is replaced by one of its product, without waiting or
   licenses: 2
   heartbeat_ms: 300
   steps:
-    - open: {product_id: cad-0000, grace_ms: 3600000}
+    - open: {product_id: cad-0000}
     - checkout: {user: alice}
     - {checkout: {user: bob, product_id: cad-0001}, as: b}
     - {checkout: {user: carol, fallbacks: [cad-0001], project: doors, wait_ms: 600000}, as: c, later: true}

@@ -126,7 +126,7 @@ behind an agent, a signed batch goes in JSON with tokens:
 a lease of a signed batch is replaced once it has really expired:
   packed: true
   steps:
-    - open: {root_key: "${cluster_root}", vendor_id: "${vendor}", signed_batches: true, grace_ms: 3600000}
+    - open: {root_key: "${cluster_root}", vendor_id: "${vendor}", signed_batches: true}
     - {checkout: {user: alice, ttl_seconds: 60, batch: 1}, as: a}
     - fault: {op: heartbeat, do: cut}
     - sleep_ms: 55000

@@ -20,7 +20,7 @@ a checkout is verified after a wait, and so is a replacement:
   commit: 3
   heartbeat_ms: 300
   steps:
-    - open: {<<: *real, grace_ms: 60000}
+    - open: *real
     - {checkout: {user: alice, count: 3}, as: a}
     - {checkout: {user: bob, wait_ms: 30000}, as: b, later: true}
     - saw: {op: checkout, with: {user: bob}, at_least: 2}

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -27,7 +28,13 @@ const agentPatience = 20 * time.Second
 // startAgent runs an agent on a free port, and returns it with its URL.
 func startAgent(t *testing.T, flags ...string) (*process, string) {
 	t.Helper()
-	p := start(t, append([]string{"agent", "--listen", "127.0.0.1:0"}, flags...)...)
+	return startAgentBy(t, []string{binary}, flags...)
+}
+
+// startAgentBy is startAgent with a command that ends in the server's program.
+func startAgentBy(t *testing.T, command []string, flags ...string) (*process, string) {
+	t.Helper()
+	p := startAs(t, command[0], slices.Concat(command[1:], []string{"agent", "--listen", "127.0.0.1:0"}, flags)...)
 	p.await()
 	text, err := os.ReadFile(p.ready)
 	require.NoError(t, err)

@@ -47,9 +47,9 @@ type said struct {
 	at        time.Time
 }
 
-func startDriver(t *testing.T, program string, environment []string) *driver {
+func startDriver(t *testing.T, environment []string, command ...string) *driver {
 	t.Helper()
-	d := &driver{t: t, cmd: exec.Command(program), ended: make(chan struct{}), answers: map[int]*said{}, losses: map[int][]*said{}}
+	d := &driver{t: t, cmd: exec.Command(command[0], command[1:]...), ended: make(chan struct{}), answers: map[int]*said{}, losses: map[int][]*said{}}
 	d.cmd.Dir, d.cmd.Env, d.cmd.Stderr = t.TempDir(), environment, &d.stderr
 	d.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	out, err := d.cmd.StdoutPipe()
@@ -154,17 +154,26 @@ func (d *driver) hasEnded() bool {
 	}
 }
 
-// end lets the application end in its ordinary way.
-func (d *driver) end() {
+// end lets the application end, in its ordinary way unless by names another.
+func (d *driver) end(by string) {
 	d.t.Helper()
 	if d.runs != nil {
-		d.runs.end()
+		d.runs.end(by)
+		by = ""
 	}
-	_ = d.in.Close()
+	if by == "" {
+		_ = d.in.Close()
+	} else {
+		d.send("end", object{"by": by})
+	}
 	waitFor(d.t, answerWithin, "the driver's end", d.hasEnded)
-	if d.err != nil {
-		d.t.Fatal(d.err)
+	if by == "" {
+		require.NoError(d.t, d.err)
+		return
 	}
+	require.Error(d.t, d.err, "the library hides how its application has ended")
+	d.t.Log(&d.stderr)
+	d.stderr.Reset() // a language reports an uncaught error there
 }
 
 func (d *driver) kill() {

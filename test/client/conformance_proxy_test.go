@@ -8,7 +8,6 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/json"
-	"fmt"
 	"io"
 	"log"
 	"maps"
@@ -97,12 +96,13 @@ type proxies struct {
 	t        *testing.T
 	upstream string // a node's address
 	scenario *scenario
+	lines    lines
 
 	mu       sync.Mutex
 	faults   []*fault
 	seen     []*operation
 	requests int
-	expired  map[any]bool      // leases that were returned, and are said to have expired
+	expired  []string          // leases that were returned as crashed, and are said to have expired
 	agents   map[string]string // by proxy: the URL that it asks in place of the cluster
 	// Once an API key is rotated, the cluster gets it for its successor, and the proxies refuse it.
 	rotated, successor string
@@ -124,7 +124,11 @@ func (p *proxies) rotate(key, successor string) {
 func (p *proxies) listen(name string, secure *tls.Config) string {
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { p.serve(name, w, r) }))
 	server.Config.ErrorLog = log.New(io.Discard, "", 0)
-	if server.TLS = secure; secure != nil {
+	p.lines.watch(server)
+	if server.TLS, server.EnableHTTP2 = secure, p.scenario.HTTP2; secure != nil {
+		if server.EnableHTTP2 {
+			secure.NextProtos = []string{"h2", "http/1.1"}
+		}
 		server.StartTLS()
 	} else {
 		server.Start()
@@ -161,10 +165,8 @@ func (p *proxies) heal(reached string) {
 func (p *proxies) disguise(text string) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for id, expired := range p.expired {
-		if expired {
-			text = strings.ReplaceAll(text, fmt.Sprintf("replaces:%s:", id), fmt.Sprintf("succeeds:%s:", id))
-		}
+	for _, id := range p.expired {
+		text = strings.ReplaceAll(text, "replaces:"+id+":", "succeeds:"+id+":")
 	}
 	return text
 }
@@ -361,9 +363,6 @@ func (p *proxies) alter(o *operation, result object) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	o.reply = maps.Clone(result)
-	if result["code"] == "lease_released" && p.expired[o.body["lease_id"]] {
-		result["code"] = "lease_expired"
-	}
 	issued, granted := result["issued_at"].(string)
 	if granted && p.scenario.HeartbeatMillis > 0 {
 		result["heartbeat_seconds"] = float64(p.scenario.HeartbeatMillis) / 1000

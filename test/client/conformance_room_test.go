@@ -56,7 +56,7 @@ func pastTheRoom(t *testing.T, program string) {
 		require.Empty(t, leases())
 	}
 
-	d := startDriver(t, program, os.Environ())
+	d := startDriver(t, os.Environ(), program)
 	do := func(op string, members object) int {
 		id := d.send(op, members)
 		require.Nil(t, d.answer(id).Error)

@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -24,9 +25,10 @@ import (
 // runs makes a driver check out by `cloudlicenses run`, and reads the lease's life from what that prints. The Go client does the rest.
 type runs struct {
 	*driver
-	opened object
-	states map[int]object // by checkout; driver.mu guards them
-	inputs []io.Closer
+	command []string
+	opened  object
+	states  map[int]object // by checkout; driver.mu guards them
+	inputs  []io.WriteCloser
 }
 
 // take reports whether a command is one for `run`, and starts it.
@@ -45,13 +47,17 @@ func (r *runs) take(id int, op string, members object) bool {
 	return op == "checkout" || op == "state"
 }
 
+// runsScript ends as its input says.
+const runsScript = `echo "started with $CLOUDLICENSES_LEASE_ID" >&2; read -r by
+case $by in error) ulimit -c 0; kill -ABRT $$ ;; interrupt) kill -INT $$ ;; status) exit 3 ;; esac`
+
 var runFlags = map[string]string{
 	"product_id": "--product=%v", "vendor_id": "--vendor=%v", "user": "--user=%v", "count": "--count=%v",
 	"version": "--app-version=%v", "ttl_seconds": "--ttl=%vs", "timeout_ms": "--timeout=%vms",
 }
 
 func (r *runs) checkOut(id int, members object) {
-	all, args := maps.Clone(r.opened), []string{"run"}
+	all, args := maps.Clone(r.opened), slices.Clone(r.command)
 	maps.Copy(all, members)
 	for name, flag := range runFlags {
 		if all[name] != nil {
@@ -69,9 +75,9 @@ func (r *runs) checkOut(id int, members object) {
 	program := "sh"
 	if all["unstartable"] == true {
 		program = filepath.Join(r.t.TempDir(), "text")
-		require.NoError(r.t, os.WriteFile(program, []byte("no program"), 0o700))
+		require.NoError(r.t, os.WriteFile(program, []byte("#!/no/such/interpreter\n"), 0o700))
 	}
-	cmd := exec.Command(binary, append(args, "--return-at-exit", program, "-c", `echo "started with $CLOUDLICENSES_LEASE_ID" >&2; exec cat`)...)
+	cmd := exec.Command(args[0], append(args[1:], "--return-at-exit", program, "-c", runsScript)...)
 	cmd.Env = append(r.cmd.Environ(), fmt.Sprint("LICENSE_SERVER_URL=", all["server_url"]), fmt.Sprint("LICENSE_API_KEY=", all["api_key"]))
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: r.cmd.Process.Pid} // it sleeps with the driver
 	in, err := cmd.StdinPipe()
@@ -138,8 +144,9 @@ func printedError(text string) object {
 }
 
 // end ends the programs.
-func (r *runs) end() {
+func (r *runs) end(by string) {
 	for _, in := range r.inputs {
+		_, _ = fmt.Fprintln(in, by)
 		_ = in.Close()
 	}
 }

@@ -38,6 +38,10 @@ type action struct {
 	// Or one of these.
 	Await, Lost     string
 	End, Kill, Heal bool
+	By              string // how the application ends; empty: in its ordinary way
+	Silence, Forget bool
+	AtMost          *lineLimits `json:"at_most"`
+	Name            []string
 	Fault           *fault
 	Saw             *sighting
 	Seats, Waiting  *int
@@ -136,7 +140,7 @@ func (p *play) act(a *action) {
 	case a.Lost != "":
 		p.lost(a)
 	case a.End:
-		p.apps[a.App].end()
+		p.apps[a.App].end(a.By)
 	case a.Kill:
 		p.apps[a.App].kill()
 	case a.Heal, a.Reach != "":
@@ -155,8 +159,10 @@ func (p *play) act(a *action) {
 		p.killLeader()
 	case a.Holder != "":
 		p.holder(a.Holder)
-	case a.Release != "", a.Expire != "":
-		p.endLease(a.Release+a.Expire, a.Expire != "")
+	case a.Release != "", a.Crash != "", a.Expire != "":
+		p.endLease(a)
+	case a.AtMost != nil:
+		p.atMost(a.AtMost)
 	case a.Sign != nil:
 		p.values[a.As] = p.sign(a.Sign.Header, a.Sign.Claims)
 	case a.KillNode != 0:
@@ -175,7 +181,7 @@ func (p *play) act(a *action) {
 	}
 }
 
-// changeSurroundings performs a step about the machine, files, the key, the license, the company's proxy or Windows' settings, and reports whether it was one.
+// changeSurroundings performs a step about the machine, the network, files, the key, the license, the company's proxy or Windows' settings, and reports whether it was one.
 func (p *play) changeSurroundings(a *action) bool {
 	switch {
 	case a.Write != nil:
@@ -185,9 +191,10 @@ func (p *play) changeSurroundings(a *action) bool {
 		require.NoError(p.t, os.RemoveAll(p.local(a.Remove)))
 	case a.SleepMillis > 0:
 		p.apps[a.App].sleep(millis(a.SleepMillis))
-	case a.Crash != "":
-		status, _, reply := p.request(p.living, http.MethodPost, p.values["host"], p.values["key"], "licenses/return", object{"lease_id": a.Crash, "crashed": true})
-		require.Equal(p.t, http.StatusOK, status, reply)
+	case a.Silence, a.Forget:
+		p.proxies.countAnew(a.Silence)
+	case a.Name != nil:
+		p.resolveTo(a.Name)
 	case a.RotateKey:
 		p.proxies.rotate(p.values["key"], p.values["next_key"])
 	case a.Attributes != nil:
@@ -209,11 +216,15 @@ func (p *play) startApplication(a *action) *driver {
 	} else if a.InGo {
 		program = driverOf(p.t, "go")
 	}
-	d := startDriver(p.t, program, p.environment(a.Env))
+	d := startDriver(p.t, p.environment(a.Env), p.onMachine(program)...)
 	if p.driver == "run" {
-		d.runs = &runs{driver: d, states: map[int]object{}}
+		d.runs = &runs{driver: d, command: p.onMachine(binary, "run"), states: map[int]object{}}
 	} else if p.driver == "agent" && p.values["agent"] == "" {
-		_, agent := startAgent(p.t, "--server", p.values["front"])
+		command := []string{"env"}
+		for name, value := range a.Env {
+			command = append(command, name+"="+value)
+		}
+		_, agent := startAgentBy(p.t, p.onMachine(append(command, binary)...), "--server", p.values["front"])
 		p.values["agent"] = strings.Replace(agent, "127.0.0.1", p.values["host"], 1)
 	}
 	return d
@@ -438,13 +449,15 @@ func (p *play) holder(want string) {
 }
 
 // endLease ends a lease behind its application's back.
-func (p *play) endLease(id string, expired bool) {
-	p.proxies.mu.Lock()
-	p.proxies.expired[id] = expired
-	p.proxies.mu.Unlock()
-	if _, err := p.observer().Return(p.t.Context(), id); err != nil {
-		p.t.Fatal(err)
+func (p *play) endLease(a *action) {
+	if a.Expire != "" {
+		p.proxies.mu.Lock()
+		p.proxies.expired = append(p.proxies.expired, a.Expire)
+		p.proxies.mu.Unlock()
 	}
+	body := object{"lease_id": a.Release + a.Crash + a.Expire, "crashed": a.Release == ""}
+	status, _, reply := p.request(p.living, http.MethodPost, p.values["host"], p.values["key"], "licenses/return", body)
+	require.Equal(p.t, http.StatusOK, status, reply)
 }
 
 // sign makes a token with the key of ${public_key}. The claims iat and exp are seconds from now.

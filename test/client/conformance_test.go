@@ -70,6 +70,10 @@ type scenario struct {
 	HeartbeatMillis int `json:"heartbeat_ms"`
 	// TLS makes the proxies speak it, and ask for a client certificate.
 	TLS bool
+	// HTTP2 makes them offer that too, as a node does.
+	HTTP2 bool
+	// Named gives the tenant a name whose addresses the steps choose.
+	Named bool
 	// Direct gives the scenario a cluster of its own, without proxies.
 	Direct bool
 	// Company gives the tenant a name that only a company's proxy knows, and with TLS a certificate of that proxy's CA.
@@ -188,6 +192,7 @@ type play struct {
 	calls   map[string]*calls
 	values  map[string]string // what $names stand for
 	company *company
+	name    *name    // nil: the applications have this machine's hosts file
 	windows *windows // nil: the applications run on Linux
 
 	vendorKey string
@@ -206,7 +211,7 @@ func newPlay(t *testing.T, s *scenario, shared *servers, program, certs string) 
 	host, scheme := tenant+".localhost", "http"
 	p := &play{
 		t: t, program: program, cluster: &cluster, apps: map[string]*driver{}, calls: map[string]*calls{},
-		proxies: &proxies{t: t, upstream: cluster.address(0, 0), scenario: s, expired: map[any]bool{}, agents: map[string]string{}},
+		proxies: &proxies{t: t, upstream: cluster.address(0, 0), scenario: s, agents: map[string]string{}},
 		values: map[string]string{
 			"tenant": tenant, "host": host, "key": cluster.tenantFor(tenant, s), "lease_dir": t.TempDir(),
 			"public_key": publicKeyNamed("k1"), "root": publicKeyNamed("root"), "machine": machineHeader(machineID()), "vendor": "operator",
@@ -219,8 +224,11 @@ func newPlay(t *testing.T, s *scenario, shared *servers, program, certs string) 
 	_, _, keys := p.request(0, http.MethodGet, host, "", "/.well-known/jwks.json", nil)
 	p.values["cluster_root"], _ = keys["root_key"].(string)
 	public := host
+	if s.Company || s.Named {
+		public = tenant + "." + companyDomain
+	}
 	if s.Company {
-		public, certs = tenant+"."+companyDomain, companyCA(t)
+		certs = companyCA(t)
 		p.values["company.ca"] = filepath.Join(certs, "ca.crt")
 	}
 	var secure, stranger *tls.Config
@@ -239,6 +247,7 @@ func newPlay(t *testing.T, s *scenario, shared *servers, program, certs string) 
 	}
 	if s.Company {
 		p.company, p.values["company"] = startCompany(t, "127.0.0.1:"+p.values["front.port"])
+		p.values["company.name"] = strings.Replace(p.values["company"], "127.0.0.1", "proxy."+companyDomain, 1)
 	}
 	return p
 }
@@ -268,7 +277,7 @@ type exceptions map[string]string
 // cover takes "windows" for all drivers under Wine, and "rust" for "rust-async" too. "rust-blocking" is "rust" alone.
 func (e exceptions) cover(driver string) bool {
 	family, _, _ := strings.Cut(driver, "-")
-	return e[family] != "" || e[driver+"-blocking"] != ""
+	return e[driver] != "" || e[family] != "" || e[driver+"-blocking"] != ""
 }
 
 // requireAllCases checks that the scenarios show exactly the rows of the table of a lease's life.

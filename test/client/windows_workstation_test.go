@@ -115,14 +115,14 @@ func (d *desktop) leavesOthersAlone() {
 func (d *desktop) stopsAll() {
 	run := d.run("--on-lost", "stop", "--", "tool.exe", "parent", `.\tool.exe`, "work", d.address())
 	tool := d.awaitTool()
-	d.endLease(tool.Lease, false)
+	d.endLease(&action{Release: tool.Lease})
 	tool.awaitEnd()
 	_, stderr := run.exits(1)
 	require.Contains(d.t, stderr, tool.Lease+" is lost")
 
 	d.run("--on-lost", "stop", "--", "tool.exe", "launch", "launch", "work", d.address()).exits(3)
 	tool = d.awaitTool()
-	d.endLease(tool.Lease, false)
+	d.endLease(&action{Release: tool.Lease})
 	tool.awaitEnd()
 }
 
