@@ -17,6 +17,7 @@ type Client struct {
 	key     *apiKey
 	home    *url.URL // ServerURL, parsed
 	http    *http.Client
+	lines   reconnector
 	routes  router
 	// seen is the newest state that this client knows of: that of its last write, refused or
 	// not, or of a later read. Reads must be at least as recent, so that a caller sees its own
@@ -96,6 +97,7 @@ func New(options Options) (*Client, error) {
 	}
 	c.machine = machineHeader()
 	c.loans = newLoanFolder(options.LeaseDir, c.notes.dir, home.Hostname(), c.machine)
+	c.lines.send, c.lines.closeIdle = httpClient.Do, httpClient.CloseIdleConnections
 	c.routes.homes, c.routes.follow = homes, direct
 	c.routes.sparing.Store(options.ShortLived)
 	c.routes.avoid = make(map[string]time.Time)

@@ -100,8 +100,8 @@ func (l *Lease) confirm(sentAt time.Time, sleptBefore time.Duration) {
 }
 
 // Err returns why the lease was lost. It wraps ErrLeaseLapsed and what kept the heartbeats from
-// succeeding, such as ErrLicenseNotActive; or matches ErrLeaseExpired, ErrLeaseReleased or
-// ErrLeaseNotFound; or is the refusal of its replacement (Options.Grace). It is nil until Lost is closed.
+// succeeding, such as ErrLicenseNotActive; or matches ErrLeaseReleased; or is the refusal of its replacement, such as
+// ErrLicenseUnavailable. Without KeepAlive it may match ErrLeaseExpired or ErrLeaseNotFound. It is nil until Lost is closed.
 func (l *Lease) Err() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -163,7 +163,7 @@ func (l *Lease) Resume(ctx context.Context) (*Lease, error) {
 		client: l.client, withToken: l.withToken, ttl: l.ttl, id: l.id, again: l.again, idle: l.idle, time: l.time, with: l.with, issuer: l.issuer,
 	}
 	l.mu.Unlock()
-	resumed.again.key = ""
+	resumed.again.settled(false)
 	if err := resumed.Heartbeat(ctx); err != nil {
 		return nil, err
 	}
@@ -173,7 +173,7 @@ func (l *Lease) Resume(ctx context.Context) (*Lease, error) {
 // KeepAlive sends heartbeats in the background until the lease is returned or lost, or ctx
 // ends. The end of ctx only stops the heartbeats; it does not return the lease. Calling
 // KeepAlive again while it runs does nothing. Failed heartbeats are retried for as long as the
-// lease lives.
+// lease lives. One that has expired, as while the machine slept, is checked out again if that adds no use.
 func (l *Lease) KeepAlive(ctx context.Context) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -234,6 +234,9 @@ func (l *Lease) beat(ctx context.Context, cancel context.CancelFunc, stopped cha
 		default:
 			// Half of the remaining time leaves room for more tries, ever closer together.
 			wait = min(jitter(min(l.HeartbeatInterval/2, longestBeatPause)), left/2+time.Millisecond)
+			if refusal, ok := errors.AsType[*Error](err); ok {
+				wait = min(wait+refusal.RetryAfter, left)
+			}
 		}
 	}
 }
@@ -248,7 +251,7 @@ func (l *Lease) left() time.Duration {
 	if !l.graceless {
 		left += min(o.Grace, math.MaxInt64/2) // a program may ask for no limit
 	}
-	waking := wokeAt.Add(max(min(o.Grace, longestWaking), o.AttemptTimeout)).Sub(now)
+	waking := wokeAt.Add(wakingTime).Sub(now)
 	return max(left, min(left+l.client.sleep.total()-l.sleptBefore, waking))
 }
 
@@ -305,6 +308,8 @@ func (l *Lease) forget() {
 // nothing. If the lease had already ended, the error matches ErrLeaseExpired or
 // ErrLeaseReleased. The context that the work ran under is often canceled by now; use
 // context.WithoutCancel to derive one that is not.
+//
+// While its goroutine panics, a deferred Return is ReturnCrashed, so that the restart is free.
 func (l *Lease) Return(ctx context.Context) error { return l.giveBack(ctx, false) }
 
 // ReturnCrashed is Return for a lease whose program has crashed: if it is started again within ten
@@ -317,6 +322,9 @@ func (l *Lease) giveBack(ctx context.Context, crashed bool) error {
 	l.mu.Unlock()
 	if returned {
 		return nil
+	}
+	if stopped != nil || l.OverageCount > 0 { // others have paid for no use, and are spared the look
+		crashed = crashed || panicking()
 	}
 	if stop != nil {
 		stop()

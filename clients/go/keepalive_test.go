@@ -92,31 +92,30 @@ func TestKeepAliveSurvivesAnOutage(t *testing.T) {
 }
 
 func TestLostWhenTheServerSaysSo(t *testing.T) {
-	for _, end := range []Code{ErrLeaseReleased, ErrLeaseExpired, ErrLeaseNotFound} {
-		inMemory(t, func(t *testing.T, s *testServer) {
-			s.ttl = 300 * time.Millisecond
-			dir := t.TempDir()
-			lease := mustCheckout(t, s.client(func(o *Options) { o.LeaseDir = dir }), ask("alice"))
-			s.mu.Lock()
-			s.leases[lease.ID].end = string(end)
-			s.mu.Unlock()
-			lease.KeepAlive(t.Context())
-			select {
-			case <-lease.Lost():
-			case <-time.After(5 * time.Second):
-				t.Fatal("not lost")
-			}
-			if !errors.Is(lease.Err(), end) || time.Now().After(lease.ExpiresAt()) {
-				t.Errorf("%v at %v", lease.Err(), time.Since(lease.IssuedAt))
-			}
-			if err := lease.Return(t.Context()); !errors.Is(err, end) {
-				t.Errorf("return: %v", err)
-			}
-			if files, err := os.ReadDir(dir); err != nil || len(files) > 0 {
-				t.Errorf("%v, %v: a lease that has ended is no longer noted", files, err)
-			}
-		})
-	}
+	const end = ErrLeaseReleased
+	inMemory(t, func(t *testing.T, s *testServer) {
+		s.ttl = 300 * time.Millisecond
+		dir := t.TempDir()
+		lease := mustCheckout(t, s.client(func(o *Options) { o.LeaseDir = dir }), ask("alice"))
+		s.mu.Lock()
+		s.leases[lease.ID].end = string(end)
+		s.mu.Unlock()
+		lease.KeepAlive(t.Context())
+		select {
+		case <-lease.Lost():
+		case <-time.After(5 * time.Second):
+			t.Fatal("not lost")
+		}
+		if !errors.Is(lease.Err(), end) || time.Now().After(lease.ExpiresAt()) {
+			t.Errorf("%v at %v", lease.Err(), time.Since(lease.IssuedAt))
+		}
+		if err := lease.Return(t.Context()); !errors.Is(err, end) {
+			t.Errorf("return: %v", err)
+		}
+		if files, err := os.ReadDir(dir); err != nil || len(files) > 0 {
+			t.Errorf("%v, %v: a lease that has ended is no longer noted", files, err)
+		}
+	})
 }
 
 // If the heartbeats fail, for whatever reason, the lease counts as lost when its TTL is over,
@@ -261,7 +260,7 @@ func TestSleepIsNoticed(t *testing.T) {
 					}
 					return
 				}
-				waitFor(t, "its loss", func() bool { return isLost(lease) })
+				<-lease.Lost()
 				if !errors.Is(lease.Err(), test.lost) {
 					t.Errorf("%v", lease.Err())
 				}

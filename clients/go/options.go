@@ -90,8 +90,8 @@ type Options struct {
 	BorrowTrust VerifierOptions
 
 	// Grace is how much longer than its TTL a lease that KeepAlive keeps is not lost while the server is
-	// unreachable. With a grace period, a lease that turns out to have expired is checked out again, which may be
-	// charged as any checkout, and is lost only if that is refused. 0 means none.
+	// unreachable. With a grace period, a lease that has expired takes new overage if nothing else is left,
+	// which is charged as any checkout. 0 means none.
 	Grace time.Duration
 
 	// Separate sends each call in a request of its own. Otherwise the checkouts, heartbeats and

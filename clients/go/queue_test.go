@@ -194,10 +194,7 @@ func TestIdleIsNotOvertaken(t *testing.T) {
 // Several vendors may use one product ID.
 func TestTheReplacementOfAFallbackKeepsItsVendor(t *testing.T) {
 	request := CheckoutRequest{ProductID: "cad", VendorID: "vector", User: "ann", Fallbacks: []string{"LIC-7"}}
-	again := new(Client).replacement(&request, &grant{LicenseID: "LIC-7", ProductID: "cam"})
-	if want := `{"product_id":"cam","user":"ann","vendor_id":"vector"}`; string(again.call("").body) != want {
-		t.Errorf("%s, want %s", again.call("").body, want)
-	}
+	wantEqual(t, replacementBody(request, "cam"), `{"product_id":"cam","user":"ann","vendor_id":"vector","regain":true}`)
 }
 
 var (

@@ -270,11 +270,6 @@ func (c *Client) attempt(
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
-		// The headers may still be buffered, but from here on the server may have seen the
-		// request.
-		WroteHeaders: func() { sent.Store(true) },
-	})
 	req, err := c.request(ctx, to, call)
 	if err != nil {
 		return answer{}, err
@@ -283,7 +278,8 @@ func (c *Client) attempt(
 		req.Header.Set("X-Min-Index", call.seen.index)
 	}
 	sentAt := time.Now()
-	res, err := c.http.Do(req)
+	// The headers may still be buffered, but from then on the server may have seen the request.
+	res, err := c.lines.do(req, &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }})
 	if err != nil {
 		return answer{}, c.blameProxy(err)
 	}

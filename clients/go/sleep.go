@@ -9,7 +9,7 @@ import (
 const (
 	clockLook     = time.Second
 	shortestSleep = 3 * time.Second
-	longestWaking = 2 * time.Minute // for the network to return
+	wakingTime    = 2 * time.Minute // for the network to return
 )
 
 // sleepWatch notices that the program has not run for a while. It reads both clocks, since the monotonic one may stop while the

@@ -8,7 +8,8 @@ import (
 func TestNetworkHasTwoMinutesAfterANight(t *testing.T) {
 	for away, lost := range map[time.Duration]bool{12 * time.Second: false, 110 * time.Second: false, 125 * time.Second: true} {
 		inMemory(t, func(t *testing.T, s *testServer) {
-			lease := mustCheckout(t, s.client(func(o *Options) { o.Grace = time.Hour }), ask("alice"))
+			s.ttl = time.Hour
+			lease := mustCheckout(t, s.client(), ask("alice"))
 			lease.KeepAlive(t.Context())
 			s.setFault(func(testRequest, bool) testFault { return cut })
 			for range 3 { // the lid is opened on the way

@@ -24,8 +24,8 @@ type object = map[string]any
 
 // command has the members of every op.
 type command struct {
-	ID int
-	Op string
+	ID     int
+	Op, By string
 
 	ServerURL            string `json:"server_url"`
 	APIKey               string `json:"api_key"`
@@ -79,23 +79,37 @@ type application struct {
 
 func main() {
 	app := &application{leases: map[int]*licenseclient.Lease{}}
+	if by := app.serve(); by == "status" {
+		os.Exit(3)
+	}
+}
+
+// serve follows commands, and returns how the application is to end.
+func (a *application) serve() (by string) {
+	defer func() {
+		for _, lease := range a.find(func(int, *licenseclient.Lease) bool { return true }) {
+			_ = lease.Return(context.Background()) // the next start tries again
+		}
+	}()
 	for in := json.NewDecoder(os.Stdin); in.More(); {
 		c := command{User: licenseclient.LoginName()}
 		if err := in.Decode(&c); err != nil {
 			log.Fatal(err)
 		}
+		if c.By == "error" {
+			panic("the application fails")
+		} else if c.Op == "end" {
+			return c.By
+		}
 		go func() {
-			if ok, err := app.do(context.Background(), &c); err != nil {
-				app.say(object{"id": c.ID, "error": describe(err)})
+			if ok, err := a.do(context.Background(), &c); err != nil {
+				a.say(object{"id": c.ID, "error": describe(err)})
 			} else {
-				app.say(object{"id": c.ID, "ok": ok})
+				a.say(object{"id": c.ID, "ok": ok})
 			}
 		}()
 	}
-	// What a Go program does by `defer lease.Return`.
-	for _, lease := range app.find(func(int, *licenseclient.Lease) bool { return true }) {
-		_ = lease.Return(context.Background()) // the next start tries again
-	}
+	return ""
 }
 
 func (a *application) say(line object) {

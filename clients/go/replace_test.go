@@ -101,6 +101,7 @@ func withGrace(o *Options) { o.Grace = 10 * time.Minute }
 const (
 	beatOfFirst = `heartbeat {"lease_id":"lease-1"}`
 	annAsks     = `checkout {"product_id":"cad","user":"ann"}`
+	annRegains  = `checkout {"product_id":"cad","user":"ann","regain":true}`
 )
 
 // An application that shows its token must have that of the lease which the server knows.
@@ -112,7 +113,7 @@ func TestReplacementTakesOver(t *testing.T) {
 			s.script(refused(410, ErrLeaseExpired), granted("lease-2", token).after(3*time.Second), away)
 			lease.KeepAlive(t.Context())
 			time.Sleep(3 * time.Second)
-			asked := s.heard(`heartbeat {"lease_id":"lease-1","token":true}`, `checkout {"product_id":"cad","user":"ann","token":true}`)
+			asked := s.heard(`heartbeat {"lease_id":"lease-1","token":true}`, `checkout {"product_id":"cad","user":"ann","regain":true,"token":true}`)
 			if key := asked[1].header.Get("Idempotency-Key"); key == "" || key == "mine" {
 				t.Errorf("the replacement has the key %q", key)
 			}
@@ -144,7 +145,8 @@ func TestWhatIsReplaced(t *testing.T) {
 		{name: "a proxy refuses", beat: refused(410, ErrLeaseExpired), again: cue{status: 403, body: "no"}, asksForASeat: true},
 		{name: "refused for now", beat: refused(410, ErrLeaseExpired), again: refused(503, ErrOverloaded).with("Retry-After", "60"), asksForASeat: true},
 		{name: "not kept alive", beat: refused(410, ErrLeaseExpired), neverKeptUp: true, lost: ErrLeaseExpired},
-		{name: "no grace period", beat: refused(410, ErrLeaseExpired), withoutAGrace: true, lost: ErrLeaseExpired},
+		{name: "no grace period", beat: refused(410, ErrLeaseExpired), again: away, withoutAGrace: true, asksForASeat: true},
+		{name: "no overage without it", beat: refused(410, ErrLeaseExpired), again: refused(409, ErrOverageDeclined), withoutAGrace: true, asksForASeat: true, lost: ErrOverageDeclined},
 	} {
 		onStage(t, c.name, func(t *testing.T, s *stage) {
 			if c.withoutAGrace {
@@ -158,7 +160,7 @@ func TestWhatIsReplaced(t *testing.T) {
 			}
 			lease.KeepAlive(t.Context())
 			if c.asksForASeat {
-				s.heard(beatOfFirst, annAsks)
+				s.heard(beatOfFirst, annRegains)
 			} else {
 				s.heard(beatOfFirst)
 			}
@@ -175,15 +177,16 @@ func TestKeyOfAReplacement(t *testing.T) {
 		s.script(expired, doubt, expired, granted("lease-2", "").ended("expired"),
 			expired, granted("lease-3", "").with("Idempotency-Replayed", "true"), extended(time.Now().Add(time.Hour), "third"))
 		lease.KeepAlive(t.Context())
-		for tick := 0; lease.Token() != "third" && tick < 60; tick++ {
+		for tick := 0; lease.Token() != "third" && tick < 120; tick++ {
 			time.Sleep(time.Second)
 		}
-		asked := s.heard(beatOfFirst, annAsks, beatOfFirst, annAsks, beatOfFirst, annAsks, `heartbeat {"lease_id":"lease-3"}`)
+		asked := s.heard(beatOfFirst, annRegains, beatOfFirst, annRegains, beatOfFirst, annRegains, `heartbeat {"lease_id":"lease-3"}`)
 		key := func(i int) string { return asked[i].header.Get("Idempotency-Key") }
 		if key(1) != key(3) || key(3) == key(5) {
 			t.Errorf("keys %s, %s and %s", key(1), key(3), key(5))
 		}
-		wantEqual(t, asked[6].at, asked[5].at) // the age of a replayed grant is unknown
+		wantBetween(t, asked[2].at-asked[1].at, time.Minute, 70*time.Second) // as the server asked
+		wantEqual(t, asked[6].at, asked[5].at)                               // the age of a replayed grant is unknown
 		s.script(receipt)
 		wantError(t, lease.Return(t.Context()), nil)
 		s.heard(`return {"lease_id":"lease-3"}`)
@@ -200,25 +203,25 @@ func TestReturnSettlesAReplacement(t *testing.T) {
 			wantError(t, lease.Return(t.Context()), ErrOverloaded)
 			s.script(granted("lease-2", ""), receipt)
 			wantError(t, lease.Return(t.Context()), nil)
-			s.heard(annAsks, annAsks, returnsSecond)
+			s.heard(annRegains, annRegains, returnsSecond)
 			wantEqual(t, s.noted(), "")
 		},
 		"that has expired": func(t *testing.T, s *stage, lease *Lease) {
 			s.script(granted("lease-2", "").ended("expired"), refused(410, ErrLeaseExpired))
 			wantError(t, lease.Return(t.Context()), ErrLeaseExpired)
-			s.heard(annAsks, returnsFirst)
+			s.heard(annRegains, returnsFirst)
 		},
 		"once": func(t *testing.T, s *stage, lease *Lease) {
 			s.script(granted("lease-2", ""), full)
 			wantError(t, lease.Return(t.Context()), ErrOverloaded)
 			wantError(t, lease.Return(t.Context()), ErrOverloaded)
-			s.heard(annAsks, returnsSecond, returnsSecond)
+			s.heard(annRegains, returnsSecond, returnsSecond)
 		},
 		"unless the lease is lost": func(t *testing.T, s *stage, lease *Lease) {
 			s.script(refused(409, ErrLicenseUnavailable), refused(410, ErrLeaseExpired))
 			wantError(t, lease.Return(t.Context()), ErrLicenseUnavailable)
 			wantError(t, lease.Return(t.Context()), ErrLeaseExpired)
-			s.heard(annAsks, returnsFirst)
+			s.heard(annRegains, returnsFirst)
 		},
 	} {
 		onStage(t, name, func(t *testing.T, s *stage) {
@@ -226,7 +229,7 @@ func TestReturnSettlesAReplacement(t *testing.T) {
 			time.Sleep(time.Minute)
 			s.script(refused(410, ErrLeaseExpired), doubt)
 			lease.KeepAlive(t.Context())
-			s.heard(beatOfFirst, annAsks)
+			s.heard(beatOfFirst, annRegains)
 			test(t, s, lease)
 		}, withGrace)
 	}
@@ -240,7 +243,7 @@ func TestReturnSettlesAReplacement(t *testing.T) {
 			answer, returns := again()
 			s.script(refused(410, ErrLeaseExpired), answer, receipt)
 			lease.KeepAlive(t.Context())
-			s.heard(beatOfFirst, annAsks)
+			s.heard(beatOfFirst, annRegains)
 			wantError(t, lease.Return(t.Context()), nil)
 			s.heard(returns)
 		}, withGrace)
@@ -253,7 +256,7 @@ func TestReturnWaitsForAReplacementNoLongerThanItMay(t *testing.T) {
 		time.Sleep(time.Minute)
 		s.script(refused(410, ErrLeaseExpired), silent)
 		lease.KeepAlive(t.Context())
-		s.heard(beatOfFirst, annAsks)
+		s.heard(beatOfFirst, annRegains)
 		wantError(t, lease.Return(canceled()), canceled().Err())
 		wantEqual(t, s.elapsed(), time.Minute)
 	}, withGrace)
@@ -271,6 +274,40 @@ func TestOverageOfAReplacement(t *testing.T) {
 		{CheckoutRequest{Wait: time.Hour, AllowOverage: true}, `,"allow_overage":true`},
 	} {
 		c.request.ProductID = "cad"
-		wantEqual(t, string(new(new(Client).replacement(&c.request, &grant{ProductID: "cam"})).call("").body), `{"product_id":"cad","user":""`+c.want+`}`)
+		wantEqual(t, replacementBody(c.request, "cam"), `{"product_id":"cad","user":""`+c.want+`,"regain":true}`)
 	}
+}
+
+func replacementBody(request CheckoutRequest, granted string) string {
+	again := replacementOf(&asked{CheckoutRequest: request}, &grant{ProductID: granted})
+	return string(again.next("lease-1").call("").body)
+}
+
+func TestAPaidReplacement(t *testing.T) {
+	expired, declined := refused(410, ErrLeaseExpired), refused(409, ErrOverageDeclined)
+	start := func(t *testing.T, s *stage, cues ...cue) *Lease {
+		lease := s.lease(annsCAD)
+		time.Sleep(time.Minute)
+		s.script(cues...)
+		lease.KeepAlive(t.Context())
+		return lease
+	}
+	onStage(t, "has a key of its own, and keeps that", func(t *testing.T, s *stage) {
+		lease := start(t, s, expired, declined, refused(500, ErrInternal), expired, granted("lease-2", ""))
+		time.Sleep(10 * time.Second)
+		asked := s.heard(beatOfFirst, annRegains, annAsks, beatOfFirst, annAsks)
+		key := func(i int) string { return asked[i].header.Get("Idempotency-Key") }
+		wantEqual(t, []any{key(1) == key(2), key(2) == key(4), lease.CurrentID()}, []any{false, true, "lease-2"})
+	}, withGrace)
+	onStage(t, "is tried once", func(t *testing.T, s *stage) {
+		lease := start(t, s, expired, declined)
+		s.heard(beatOfFirst, annRegains, annAsks)
+		wantError(t, lease.Err(), ErrOverageDeclined)
+	}, withGrace)
+	onStage(t, "is not for a lease that is being returned", func(t *testing.T, s *stage) {
+		lease := start(t, s, expired, declined.after(time.Second), expired)
+		s.heard(beatOfFirst, annRegains)
+		wantError(t, lease.Return(t.Context()), ErrLeaseExpired)
+		s.heard(`return {"lease_id":"lease-1"}`)
+	}, withGrace)
 }
