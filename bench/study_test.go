@@ -75,7 +75,7 @@ func TestSteady(t *testing.T) {
 	require.Equal(t, []int{10, 12}, []int{few.Pools, many.Pools})
 	require.InDelta(t, many.PerSecond[4]/max(1, few.PerSecond[4]), many.Figures[figureAgainstFew], 1e-9)
 	require.InDelta(t, many.PerSecond[9]/max(1, many.PerSecond[0]), many.Figures[figureLastToFirst], 1e-9)
-	require.Positive(t, many.Figures[figureStored])
+	require.Contains(t, many.Figures, figureStored) // 0 if the load fits into the space that the logs have reserved
 	require.InEpsilon(t, 10*many.ServerCPU, many.Figures["busiest_node_cpu_us_per_operation"], 0.2, "one node has all of it")
 }
 
