@@ -5,6 +5,7 @@ use std::{env, fmt};
 
 use hyper::http::HeaderMap;
 
+use crate::addresses::Addresses;
 use crate::borrow_file::BorrowFiles;
 use crate::borrow_proof::Prover;
 use crate::client::Inner;
@@ -98,7 +99,7 @@ impl Builder {
     }
 
     /// Sets how long beyond its TTL a lease counts as held while the server is away. With more
-    /// than the default of zero, a lease that has expired meanwhile is checked out again.
+    /// than the default of zero, a lease that has expired may be replaced by overage that is charged.
     pub fn grace(self, grace: Duration) -> Self {
         Self { grace, ..self }
     }
@@ -320,7 +321,7 @@ impl Builder {
         let roots = roots.transpose()?;
         let needed = home.tls || proxy.as_ref().is_some_and(|proxy| proxy.base.tls);
         let tls = needed.then(|| connect::tls_config(roots, identity)).transpose()?;
-        Ok(Dialer { tls, home: home.clone(), proxy })
+        Ok(Dialer { tls, home: home.clone(), proxy, addresses: Addresses::default() })
     }
 }
 

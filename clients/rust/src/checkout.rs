@@ -234,6 +234,13 @@ impl Order {
         Operation { idempotency_key: Some(key), ..operation.with_nonce(self.nonce()) }
     }
 
+    /// Returns the checkout that takes only committed seats, and overage that is paid for.
+    pub fn regaining(&self, key: String) -> Operation {
+        let mut operation = self.operation(key);
+        operation.body.insert_str(1, r#""regain":true,"#);
+        operation
+    }
+
     /// Returns the checkout that joins the queue, or keeps a ticket's place.
     pub fn waiting(&self, key: String, ticket_id: Option<&str>, wait_seconds: u64) -> Operation {
         let mut members = self.members.clone();
@@ -260,6 +267,11 @@ impl Order {
     pub fn ttl(&self) -> Duration {
         let asked = self.members["ttl_seconds"].as_u64().filter(|seconds| *seconds > 0);
         Duration::from_secs(asked.unwrap_or(DEFAULT_TTL_SECONDS))
+    }
+
+    /// Holds for an order that has been [narrowed](Self::narrow_to).
+    pub fn allows_overage(&self) -> bool {
+        self.members["allow_overage"] != false
     }
 
     pub fn fallbacks(&self) -> impl Iterator<Item = &str> {

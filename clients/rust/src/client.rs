@@ -114,12 +114,13 @@ impl Client {
 
     /// Is [`give_back`](Self::give_back) for async code. The return goes on if the future is dropped.
     pub async fn give_back_async(&self, lease_id: &str) -> Result<()> {
-        self.0.link.ask(|caller| Message::Return(lease_id.into(), None, caller)).await
+        self.0.link.ask(|caller| Message::give_back(lease_id.into(), None, caller)).await
     }
 
     /// Returns all seats of this client and its clones, within 3 s, and ends its threads. Later
     /// calls fail with [`Error::Closed`]. Call it before
-    /// [`std::process::exit`], which runs no destructors.
+    /// [`std::process::exit`], which runs no destructors. While the thread panics, the seats are
+    /// returned as crashed.
     ///
     /// # Errors
     ///

@@ -3,7 +3,7 @@
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use rustls::client::{ResolvesClientCert, Resumption};
 use rustls::crypto::CryptoProvider;
@@ -12,16 +12,13 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::sign::CertifiedKey;
 use rustls::{ClientConfig, ClientConnection, SignatureScheme, StreamOwned};
 
+use crate::addresses::{Addresses, resolve};
 use crate::proxy::Proxy;
 use crate::route::Base;
 use crate::socket::{Socket, Stream};
 use crate::trust::{Trust, UnknownCa, certificates};
 use crate::tunnel;
 use crate::wire::Failure;
-
-/// With more, an address that drops packets would use up a whole attempt. A tunnel and a TLS
-/// handshake may: proxies that inspect TLS take their time.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 
 #[allow(deprecated, reason = "ring has no post-quantum key exchange, but is far cheaper to build")]
 fn provider() -> CryptoProvider {
@@ -102,13 +99,13 @@ fn is_unknown_name(error: &io::Error) -> bool {
     ["not known", "does not resolve", "os error 11001"].iter().any(|words| text.contains(words))
 }
 
-#[derive(Clone, Debug)]
 pub(crate) struct Dialer {
     /// `None` if neither the server nor a proxy speaks TLS.
     pub tls: Option<Arc<ClientConfig>>,
     /// Every node's certificate must be for its host. A proxy is asked for no other node.
     pub home: Base,
     pub proxy: Option<Proxy>,
+    pub addresses: Addresses,
 }
 
 impl Dialer {
@@ -124,38 +121,51 @@ impl Dialer {
         }
     }
 
-    /// Requests without TLS go to the proxy itself, since few proxies allow them a tunnel.
+    /// Requests without TLS go to the proxy itself, since few proxies allow them a tunnel. Only one
+    /// address is asked for a tunnel, since each refused login may count against the user's account.
     fn through(&self, proxy: &Proxy, deadline: Instant) -> Result<Box<dyn Stream>, Failure> {
         let (home, name) = (&self.home, format!("the proxy {}", proxy.base.host_and_port()));
-        let of_proxy = |error| not_sent(&name, &error);
-        let mut stream = self.direct(&proxy.base, proxy.base.host(), deadline).map_err(of_proxy)?;
+        let mut stream = self
+            .direct(&proxy.base, proxy.base.host(), deadline)
+            .map_err(|error| not_sent(&name, &error))?;
         if !home.tls {
             return Ok(stream);
         }
-        let status = tunnel::open(&mut *stream, proxy, home).map_err(of_proxy)?;
+        let address = stream.socket().address;
+        let failed = |peer: &str, error: io::Error| {
+            self.addresses.put_last(address);
+            not_sent(peer, &error)
+        };
+        let status =
+            tunnel::open(&mut *stream, proxy, home).map_err(|error| failed(&name, error))?;
         if !status.is_success() {
             let status = status.as_u16();
             return Err(Failure::Proxy { why: proxy.refusal(status), status, passed_on: false });
         }
-        self.encrypt(stream, home.host())
-            .map_err(|error| not_sent(&format!("{home} through {name}"), &error))
+        encrypt(self.tls.clone(), stream, home.host())
+            .map_err(|error| failed(&format!("{home} through {name}"), error))
     }
 
     /// With TLS, the peer's certificate must be for `name`.
     fn direct(&self, peer: &Base, name: &str, deadline: Instant) -> io::Result<Box<dyn Stream>> {
-        let mut socket = Socket::connect(peer, deadline.min(Instant::now() + CONNECT_TIMEOUT))?;
-        socket.deadline = deadline;
-        if peer.tls { self.encrypt(Box::new(socket), name) } else { Ok(Box::new(socket)) }
+        let (tls, config, name) = (peer.tls, self.tls.clone(), name.to_owned());
+        self.addresses.connect(resolve(peer, deadline)?, deadline, move |socket| {
+            if tls { encrypt(config, Box::new(socket), &name) } else { Ok(Box::new(socket)) }
+        })
     }
+}
 
-    fn encrypt(&self, mut stream: Box<dyn Stream>, name: &str) -> io::Result<Box<dyn Stream>> {
-        let config = self.tls.clone().ok_or_else(|| io::Error::other("TLS is not set up"))?;
-        let name = ServerName::try_from(name.to_owned())
-            .map_err(|_| io::Error::other("such a name is not known in TLS"))?;
-        let mut session = ClientConnection::new(config, name).map_err(io::Error::other)?;
-        session.complete_io(&mut stream)?;
-        Ok(Box::new(StreamOwned::new(session, stream)))
-    }
+fn encrypt(
+    config: Option<Arc<ClientConfig>>,
+    mut stream: Box<dyn Stream>,
+    name: &str,
+) -> io::Result<Box<dyn Stream>> {
+    let config = config.ok_or_else(|| io::Error::other("TLS is not set up"))?;
+    let name = ServerName::try_from(name.to_owned())
+        .map_err(|_| io::Error::other("such a name is not known in TLS"))?;
+    let mut session = ClientConnection::new(config, name).map_err(io::Error::other)?;
+    session.complete_io(&mut stream)?;
+    Ok(Box::new(StreamOwned::new(session, stream)))
 }
 
 impl Stream for StreamOwned<ClientConnection, Box<dyn Stream>> {

@@ -143,7 +143,6 @@ mod tests {
     use std::time::{Duration, Instant};
 
     use super::*;
-    use crate::route::Base;
     use crate::socket::Socket;
 
     /// Gives a reply in pieces, and then an error.
@@ -175,7 +174,7 @@ mod tests {
     fn a_reply_is_read_to_its_end_and_no_further() {
         use ErrorKind::TimedOut;
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let peer = Base::parse(&format!("http://{}", listener.local_addr().unwrap())).unwrap();
+        let peer = listener.local_addr().unwrap();
         // The last column says whether the connection stays open, if the exchange succeeds.
         for (reply, then, open) in [
             ("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok", TimedOut, Some(true)),
@@ -201,7 +200,7 @@ mod tests {
             ("", ConnectionReset, None),
         ] {
             for size in [1, 7, 1000] {
-                let socket = Socket::connect(&peer, Instant::now() + Duration::from_secs(60));
+                let socket = Socket::connect(peer, Instant::now() + Duration::from_secs(60));
                 let mut stream = Scripted(socket.unwrap(), reply.as_bytes().chunks(size), then);
                 let got = exchange(&mut stream, Request::new(String::new())).ok();
                 let got = got.map(|(response, open)| (response.into_body(), open));

@@ -9,15 +9,12 @@ use hyper::http::{self, HeaderMap, HeaderValue, Response};
 use crate::config::ApiKey;
 use crate::connect::Dialer;
 use crate::exchange::{MOST_REPLY_BYTES, exchange};
+use crate::pool::Pool;
 use crate::promise::lock;
 use crate::proxy::Proxy;
 use crate::route::Base;
-use crate::socket::Stream;
 use crate::wire::{Failure, Outcome, Request};
 
-/// Outlasts the usual pause between heartbeats, 80 to 100 s. Below the 120 s of the oldest servers,
-/// so that no connection is used just as one closes it.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(110);
 /// How many requests may be on their way, each with a thread and a connection. Those of checkouts
 /// that wait come on top.
 pub(crate) const MOST_REQUESTS: usize = 64;
@@ -29,38 +26,6 @@ pub(crate) struct Http {
     dialer: Dialer,
     /// A sleep of the machine replaces it, so connections that were in use then go, too.
     pool: Mutex<Arc<Pool>>,
-}
-
-/// Idle connections, the oldest first.
-#[derive(Default)]
-struct Pool(Mutex<Vec<Idle>>);
-
-struct Idle {
-    to: Base,
-    since: Instant,
-    stream: Box<dyn Stream>,
-}
-
-impl Pool {
-    fn take(&self, to: &Base) -> Option<Box<dyn Stream>> {
-        let mut idle = lock(&self.0);
-        idle.retain(|one| one.since.elapsed() < IDLE_TIMEOUT);
-        while let Some(newest) = idle.iter().rposition(|one| one.to == *to) {
-            let mut stream = idle.remove(newest).stream;
-            if stream.socket().is_quiet() {
-                return Some(stream);
-            }
-        }
-        None
-    }
-
-    fn keep(&self, to: &Base, stream: Box<dyn Stream>) {
-        let mut idle = lock(&self.0);
-        if idle.len() == MOST_REQUESTS {
-            idle.remove(0);
-        }
-        idle.push(Idle { to: to.clone(), since: Instant::now(), stream });
-    }
 }
 
 impl Http {
@@ -111,11 +76,18 @@ impl Http {
         })?;
         let mut stream = pool.take(to).map_or_else(|| self.dialer.connect(to, deadline), Ok)?;
         stream.socket().deadline = deadline;
-        let (response, open) = exchange(&mut *stream, request).map_err(|e| failure(to, &e))?;
-        if open {
-            pool.keep(to, stream);
+        let sent = Instant::now();
+        match exchange(&mut *stream, request) {
+            Ok((response, open)) => {
+                pool.answered(to, open.then_some(stream));
+                Ok(response)
+            }
+            Err(error) => {
+                pool.unanswered(sent);
+                self.dialer.addresses.put_last(stream.socket().address);
+                Err(failure(to, &error))
+            }
         }
-        Ok(response)
     }
 
     fn compose(

@@ -39,10 +39,11 @@ impl fmt::Display for LeaseType {
 /// Seats that are checked out. The client keeps them alive until this value is dropped.
 ///
 /// Dropping it starts the return and does not wait, unless the [`Client`](crate::Client) and all its
-/// other leases are gone: then it closes the client.
+/// other leases are gone: then it closes the client. If a panic drops it, the seats are returned as
+/// crashed, so that a restart continues their use.
 ///
-/// With a grace period, a lease that expired while the server was away is checked out again. Its
-/// ID, type and token are then those of the new one.
+/// A lease that has expired, as while the machine slept, is regained. Its ID, type and token are
+/// then those of the new one.
 #[must_use = "dropping a lease returns its seat"]
 pub struct Lease {
     pub(crate) view: Arc<View>,
@@ -248,7 +249,7 @@ impl Lease {
             return self.claim.link.ask(|caller| Message::Unshare(self.claim.seat, caller)).await;
         }
         let (id, view) = (self.id(), self.view.clone());
-        self.claim.link.ask(|caller| Message::Return(id, Some(view), caller)).await
+        self.claim.link.ask(|caller| Message::give_back(id, Some(view), caller)).await
     }
 
     fn grant<T>(&self, read: impl FnOnce(&Grant) -> T) -> T {
@@ -290,7 +291,7 @@ pub(crate) struct Claim {
 
 impl Drop for Claim {
     fn drop(&mut self) {
-        let message = if self.delivered { Message::Dropped } else { Message::Abandoned };
+        let message = if self.delivered { Message::dropped } else { Message::Abandoned };
         self.link.tell(message(self.seat));
     }
 }

@@ -16,6 +16,7 @@
 //! Heartbeats go on in the background, and dropping the [`Lease`] returns the seat. Every call that
 //! waits has an `_async` twin, which works with any runtime.
 
+mod addresses;
 mod borrow;
 mod borrow_file;
 mod borrow_proof;
@@ -34,6 +35,7 @@ mod job;
 mod lease;
 mod lease_file;
 mod machine;
+mod pool;
 mod promise;
 mod proxy;
 mod queue;

@@ -1,12 +1,12 @@
 //! TCP on which nothing takes longer than a deadline.
 
 use std::io::{self, ErrorKind, Read, Write};
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpStream, ToSocketAddrs};
-use std::sync::mpsc;
+use std::net::{SocketAddr, TcpStream};
 use std::time::{Duration, Instant};
 
-use crate::engine::spawn;
-use crate::route::{Base, is_loopback_name};
+/// With more, an address that drops packets would use up a whole attempt. A tunnel and a TLS
+/// handshake may: proxies that inspect TLS take their time.
+pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A socket, or TLS on a stream.
 pub(crate) trait Stream: Read + Write + Send {
@@ -15,22 +15,15 @@ pub(crate) trait Stream: Read + Write + Send {
 
 pub(crate) struct Socket {
     tcp: TcpStream,
+    pub address: SocketAddr,
     pub deadline: Instant,
 }
 
 impl Socket {
-    pub fn connect(peer: &Base, deadline: Instant) -> io::Result<Self> {
-        let addresses = resolve(peer, deadline)?;
-        let mut failure = io::Error::other("its name is not known");
-        for (tried, address) in addresses.iter().enumerate() {
-            // An address that drops packets leaves time for the others.
-            let shares = if tried + 1 < addresses.len() { 2 } else { 1 };
-            match TcpStream::connect_timeout(address, left(deadline)? / shares) {
-                Ok(tcp) => return tcp.set_nodelay(true).map(|()| Self { tcp, deadline }),
-                Err(error) => failure = error,
-            }
-        }
-        Err(failure)
+    pub fn connect(address: SocketAddr, deadline: Instant) -> io::Result<Self> {
+        let tcp = TcpStream::connect_timeout(&address, left(deadline)?.min(CONNECT_TIMEOUT))?;
+        tcp.set_nodelay(true)?;
+        Ok(Self { tcp, address, deadline })
     }
 
     /// Whether the peer has neither closed nor sent anything.
@@ -80,19 +73,4 @@ impl Write for Socket {
 pub(crate) fn left(deadline: Instant) -> io::Result<Duration> {
     let left = deadline.saturating_duration_since(Instant::now());
     if left.is_zero() { Err(ErrorKind::TimedOut.into()) } else { Ok(left) }
-}
-
-fn resolve(peer: &Base, deadline: Instant) -> io::Result<Vec<SocketAddr>> {
-    let (host, port) = (peer.host().to_owned(), peer.port());
-    if let Ok(address) = host.parse::<IpAddr>() {
-        return Ok(vec![(address, port).into()]);
-    }
-    // Many resolvers know only "localhost" itself.
-    if is_loopback_name(&host) {
-        return Ok(vec![(Ipv4Addr::LOCALHOST, port).into(), (Ipv6Addr::LOCALHOST, port).into()]);
-    }
-    // The system's resolver has no timeout.
-    let (tell, told) = mpsc::channel();
-    spawn("cloudlicenses-dns", move || drop(tell.send((host, port).to_socket_addrs())))?;
-    Ok(told.recv_timeout(left(deadline)?).map_err(|_| ErrorKind::TimedOut)??.collect())
 }

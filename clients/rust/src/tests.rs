@@ -1,6 +1,7 @@
 //! Settings, formats, and the public interface against a server on loopback.
 
 mod borrowing;
+mod panics;
 mod settings;
 pub(crate) mod tokens;
 
@@ -42,7 +43,8 @@ fn builder(url: &str) -> Builder {
     Client::builder().server_url(url).api_key(KEY).product_id("cad").lease_file(false)
 }
 
-/// Tells the path of each request, and answers it with the next reply that it is given.
+/// Tells the path of each request, marked if it returns a lease as crashed, and answers it with the
+/// next reply that it is given.
 struct Server {
     paths: Receiver<String>,
     replies: Sender<(u16, Value)>,
@@ -64,8 +66,11 @@ impl Server {
                 let lines = (&mut stream).lines().map(Result::unwrap);
                 let head: Vec<_> = lines.take_while(|line| !line.is_empty()).collect();
                 let length = head.iter().find_map(|line| line.strip_prefix("content-length: "));
-                stream.read_exact(&mut vec![0; length.unwrap_or("0").parse().unwrap()]).unwrap();
-                seen.send(head[0].split(' ').nth(1).unwrap().to_owned()).unwrap();
+                let mut asked = vec![0; length.unwrap_or("0").parse().unwrap()];
+                stream.read_exact(&mut asked).unwrap();
+                let asked: Value = serde_json::from_slice(&asked).unwrap_or_default();
+                let mark = if asked["crashed"] == true { " as crashed" } else { "" };
+                seen.send(head[0].split(' ').nth(1).unwrap().to_owned() + mark).unwrap();
                 let (status, body) = script.recv_timeout(PATIENCE).unwrap();
                 let reply = format!("HTTP/1.1 {status} \r\nConnection: close\r\n\r\n{body}");
                 stream.get_mut().write_all(reply.as_bytes()).unwrap();
@@ -95,7 +100,7 @@ fn a_dropped_future_leaves_no_seat() {
     drop(checkout);
     server.will_reply([(201, grant("lease-1")), (200, receipt())]);
     drop(client);
-    assert_eq!(server.seen(), ["return"]);
+    assert_eq!(server.seen(), ["return as crashed"]);
 }
 
 #[test]

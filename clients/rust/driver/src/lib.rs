@@ -5,6 +5,7 @@
 mod date;
 
 use std::collections::HashMap;
+use std::process::ExitCode;
 use std::sync::{Arc, Mutex, mpsc};
 use std::time::Duration;
 
@@ -17,6 +18,15 @@ use serde_json::{Value, json};
 /// The lines of the standard input.
 pub fn commands() -> impl Iterator<Item = Value> {
     std::io::stdin().lines().map(|line| serde_json::from_str(&line.unwrap()).unwrap())
+}
+
+/// Ends the application as a command `end` says. `main` returns the result.
+pub fn end(command: &Value) -> ExitCode {
+    match command["by"].as_str().unwrap() {
+        "status" => ExitCode::from(3),
+        "error" => panic!("the application has failed"),
+        other => unimplemented!("an end by {other}"),
+    }
 }
 
 /// What the application holds. Dropping it is all that it does to return its seats.

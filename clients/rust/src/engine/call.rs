@@ -24,6 +24,8 @@ pub(super) struct Call<P> {
     pub failures: u32,
     pub cause: Option<String>,
     pub proxy_status: Option<u16>,
+    /// Until when the latest `Retry-After` asks for a pause. It may outlast the call.
+    pub not_before: Duration,
     /// When the attempt began that a reply counts from: the latest, or else the first.
     pub sent: Now,
     pub counts_from_first: bool,
@@ -45,6 +47,7 @@ impl<P> Call<P> {
             failures: 0,
             cause: None,
             proxy_status: None,
+            not_before: Duration::ZERO,
             sent: Now::default(),
             counts_from_first: false,
             stage: Stage::Paused,

@@ -303,12 +303,13 @@ impl<P> Calls<P> {
         if !left.is_zero() || call.cause.is_none() {
             (call.cause, call.proxy_status) = (Some(failure.describe()), failure.proxy_status());
         }
-        if matches!(verdict, Verdict::AtOnce | Verdict::Alone) {
-            call.alone |= verdict == Verdict::Alone;
+        let asked = failure.refusal().and_then(|refusal| refusal.retry_after).unwrap_or_default();
+        call.alone |= verdict == Verdict::Alone;
+        if verdict == Verdict::AtOnce || (verdict == Verdict::Alone && asked.is_zero()) {
             return self.set(id, Stage::Paused, now.awake);
         }
         call.failures += 1;
-        let asked = failure.refusal().and_then(|refusal| refusal.retry_after).unwrap_or_default();
+        call.not_before = now.awake + asked;
         if verdict == Verdict::Final || (!asked.is_zero() && asked >= left) {
             let error = match failure.refusal().cloned().map(Error::from) {
                 Some(refusal) if refusal.is_definite() || !call.may_take_effect() => refusal,

@@ -63,7 +63,7 @@ impl Link {
     }
 
     pub async fn close(&self) -> Result<()> {
-        self.send(Message::Close).await.unwrap_or(Ok(()))
+        self.send(Message::close).await.unwrap_or(Ok(()))
     }
 
     /// Sends `Flush` or `Close` for a destructor, and waits for the answer.
@@ -78,7 +78,7 @@ impl Link {
 
 impl Drop for Link {
     fn drop(&mut self) {
-        self.wind_up(Message::Close);
+        self.wind_up(Message::close);
     }
 }
 

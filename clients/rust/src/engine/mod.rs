@@ -16,6 +16,7 @@ mod waits;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
+use std::thread::panicking;
 use std::time::Duration;
 
 use self::borrowed::Share;
@@ -53,16 +54,43 @@ pub(crate) enum Message {
     Borrowing(Operation, Promise<Result<Reply>>),
     /// The lease was dropped.
     Dropped(SeatId),
-    /// The future of its checkout was dropped, or has failed.
+    /// The lease was dropped by a panic, or the future of its checkout was dropped or has failed.
     Abandoned(SeatId),
-    Return(String, Option<Arc<View>>, Promise<Result<()>>),
+    Return {
+        lease_id: String,
+        view: Option<Arc<View>>,
+        crashed: bool,
+        caller: Promise<Result<()>>,
+    },
     /// Returns a lease of a borrowed seat.
     Unshare(SeatId, Promise<Result<()>>),
     Key(String, Promise<Result<PublicKey>>),
     /// Asks to be told when the returns that are under way have ended.
     Flush(Promise<Result<()>>),
-    Close(Promise<Result<()>>),
+    Close {
+        crashed: bool,
+        caller: Promise<Result<()>>,
+    },
     Landed(u64, Outcome),
+}
+
+/// What a thread returns while it panics, from a destructor, is returned as crashed.
+impl Message {
+    pub fn dropped(seat: SeatId) -> Self {
+        if panicking() { Self::Abandoned(seat) } else { Self::Dropped(seat) }
+    }
+
+    pub fn give_back(
+        lease_id: String,
+        view: Option<Arc<View>>,
+        caller: Promise<Result<()>>,
+    ) -> Self {
+        Self::Return { lease_id, view, crashed: panicking(), caller }
+    }
+
+    pub fn close(caller: Promise<Result<()>>) -> Self {
+        Self::Close { crashed: panicking(), caller }
+    }
 }
 
 /// Why a call is made.
@@ -205,16 +233,18 @@ impl Engine {
             }
             Message::Dropped(seat) => self.dropped(seat, false),
             Message::Abandoned(seat) => self.dropped(seat, true),
-            Message::Return(lease_id, view, caller) => self.return_by_id(lease_id, view, caller),
+            Message::Return { lease_id, view, crashed, caller } => {
+                self.return_by_id(lease_id, view, crashed, caller)
+            }
             Message::Unshare(seat, caller) => {
                 self.unshare(seat);
                 caller.keep(Ok(()));
             }
             Message::Key(id, caller) => self.find_key(id, caller),
             Message::Flush(caller) => self.flushes.push((self.now.awake + CLOSE_TIMEOUT, caller)),
-            Message::Close(caller) => {
+            Message::Close { crashed, caller } => {
                 if self.closing.is_none() {
-                    self.return_all();
+                    self.return_all(crashed);
                 }
                 let (until, _) =
                     self.closing.get_or_insert((self.now.awake + CLOSE_TIMEOUT, Ok(())));
@@ -247,7 +277,7 @@ impl Engine {
                 Purpose::Wait(wait) => self.waited(wait, result, unknown),
                 Purpose::Leave => {}
                 Purpose::Borrowing(caller) => caller.keep(result.map(|answer| answer.reply)),
-                Purpose::Keep(seat) => self.kept(seat, result, unknown),
+                Purpose::Keep(seat) => self.kept(seat, &call, result),
                 Purpose::Undo(ending) => self.undo(&call.operation, result, ending),
                 Purpose::Return(lease_id, ending) => {
                     self.returned(&lease_id, result.map(drop), ending)

@@ -21,8 +21,8 @@ const SWEEP_TIMEOUT: Duration = Duration::from_secs(2);
 pub(super) struct Ending {
     view: Option<Arc<View>>,
     caller: Option<Promise<Result<()>>>,
-    /// The program never got the seat. Returned as crashed, its use goes on with the next checkout.
-    undelivered: bool,
+    /// The program has panicked, or never got the seat. Its use goes on with the next checkout.
+    crashed: bool,
 }
 
 /// The returning of what crashed programs left.
@@ -34,12 +34,12 @@ pub(super) struct Sweep {
 }
 
 impl Engine {
-    pub(super) fn dropped(&mut self, seat: SeatId, undelivered: bool) {
+    pub(super) fn dropped(&mut self, seat: SeatId, crashed: bool) {
         if let Some((id, _)) = self.asking.remove(&seat) {
             let purpose = match self.calls.get_mut(id) {
                 Some(call) if call.may_take_effect() => {
                     call.hurry(self.now.awake + self.settings.timeout);
-                    let ending = Ending { undelivered: true, ..Ending::default() };
+                    let ending = Ending { crashed: true, ..Ending::default() };
                     Some(mem::replace(&mut call.purpose, Purpose::Undo(ending)))
                 }
                 _ => self.calls.cancel(id).map(|call| call.purpose),
@@ -49,13 +49,14 @@ impl Engine {
             }
         }
         self.unshare(seat);
-        self.let_go(seat, Ending { undelivered, ..Ending::default() });
+        self.let_go(seat, Ending { crashed, ..Ending::default() });
     }
 
     pub(super) fn return_by_id(
         &mut self,
         lease_id: String,
         view: Option<Arc<View>>,
+        crashed: bool,
         caller: Promise<Result<()>>,
     ) {
         if let Some((&seat, _)) = self.shares.iter().find(|(_, share)| share.lease_id == lease_id) {
@@ -65,7 +66,7 @@ impl Engine {
         if self.served.contains(&lease_id) {
             return caller.keep(Ok(()));
         }
-        let ending = |caller| Ending { view, caller: Some(caller), undelivered: false };
+        let ending = |caller| Ending { view, caller: Some(caller), crashed };
         let mut seats = self.holders.get(&lease_id).cloned().unwrap_or_default();
         let Some(last) = seats.pop() else {
             return match self.prover.files.void_lease(&lease_id) {
@@ -79,7 +80,7 @@ impl Engine {
         self.let_go(last, ending(caller));
     }
 
-    pub(super) fn return_all(&mut self) {
+    pub(super) fn return_all(&mut self, crashed: bool) {
         let seats: Vec<_> = self
             .asking
             .keys()
@@ -88,7 +89,7 @@ impl Engine {
             .copied()
             .collect();
         for seat in seats {
-            self.dropped(seat, false);
+            self.dropped(seat, crashed);
         }
         // The others in the file are those whose return has failed before.
         let under_way = self.calls.iter().filter_map(|call| match &call.purpose {
@@ -98,7 +99,7 @@ impl Engine {
         let under_way: HashSet<_> = under_way.collect();
         for lease_id in self.file.ids() {
             if !under_way.contains(&lease_id) {
-                self.give_back(lease_id, Ending::default());
+                self.give_back(lease_id, Ending { crashed, ..Ending::default() });
             }
         }
     }
@@ -116,7 +117,7 @@ impl Engine {
                 return;
             }
             (Some(again), None) if again.unknown => {
-                let mut call = self.call(seat.order.operation(again.key), Purpose::Undo(ending));
+                let mut call = self.call(again.operation(&seat.order), Purpose::Undo(ending));
                 call.unknown = true;
                 self.calls.start(call);
             }
@@ -130,7 +131,7 @@ impl Engine {
     }
 
     fn give_back(&mut self, lease_id: String, ending: Ending) {
-        let operation = Operation::give_back(&lease_id, ending.undelivered);
+        let operation = Operation::give_back(&lease_id, ending.crashed);
         self.calls.start(self.call(operation, Purpose::Return(lease_id, ending)));
     }
 

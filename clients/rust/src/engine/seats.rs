@@ -15,8 +15,8 @@ use crate::{Code, Error, Result, random};
 /// Bounds the pause after a failed heartbeat, whose cause may last, such as a key's restrictions.
 const LONGEST_PAUSE: Duration = Duration::from_secs(15);
 const SHORTEST_PAUSE: Duration = Duration::from_millis(10);
-/// How much of the grace period the network gets to return after a sleep.
-const LONGEST_WAKING: Duration = Duration::from_secs(120);
+/// How long the network gets to return after a sleep.
+const WAKING: Duration = Duration::from_secs(120);
 /// Heartbeats leave at this many moments of an interval: together, but not too many at once.
 const MOMENTS: u32 = 64;
 
@@ -48,9 +48,27 @@ pub(super) struct Seat {
 
 /// The checkout that replaces an expired lease. Its key stays until there is a definite answer.
 pub(super) struct Again {
-    pub key: String,
+    key: String,
+    cost: Cost,
     pub unknown: bool,
     asked: Now,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Cost {
+    /// It regains the seats, which adds no use.
+    Free,
+    /// It may buy overage.
+    Paid,
+}
+
+impl Again {
+    pub fn operation(&self, order: &Order) -> Operation {
+        match self.cost {
+            Cost::Free => order.regaining(self.key.clone()),
+            Cost::Paid => order.operation(self.key.clone()),
+        }
+    }
 }
 
 impl Seat {
@@ -62,14 +80,14 @@ impl Seat {
     fn lapses(&self, settings: &Settings, now: Now, woke: Duration) -> Duration {
         let grace = if self.refused { Duration::ZERO } else { settings.grace };
         let deadline = self.confirmed.total() + self.ttl + grace;
-        let waking = settings.grace.min(LONGEST_WAKING).max(settings.attempt_timeout);
-        (woke + waking).clamp(deadline, deadline + (now.stopped - self.confirmed.stopped))
+        (woke + WAKING).clamp(deadline, deadline + (now.stopped - self.confirmed.stopped))
     }
 
     /// Only the seat's own ID is named: one from an unsigned reply could hide a return.
-    fn begin_replacement(&mut self, asked: Now) {
+    fn begin_replacement(&mut self, cost: Cost, asked: Now) {
         let ended_id = self.lease_id().to_owned();
-        self.again = Some(Again { key: self.order.next_key(&ended_id), unknown: false, asked });
+        let key = self.order.next_key(&ended_id);
+        self.again = Some(Again { key, cost, unknown: false, asked });
     }
 
     fn heartbeat(&self, nonce: Option<String>) -> Operation {
@@ -209,7 +227,7 @@ impl Engine {
             return self.lose(id, Error::Lapsed(last));
         }
         let operation = match &seat.again {
-            Some(again) => seat.order.operation(again.key.clone()),
+            Some(again) => again.operation(&seat.order),
             None => seat.heartbeat(seat.order.nonce()),
         };
         seat.untold = false;
@@ -222,9 +240,10 @@ impl Engine {
     }
 
     /// Acts on the end of a seat's call.
-    pub(super) fn kept(&mut self, id: SeatId, result: Result<Answer>, unknown: bool) {
+    pub(super) fn kept(&mut self, id: SeatId, call: &Call<Purpose>, result: Result<Answer>) {
         let Some(seat) = self.seats.get_mut(&id) else { return };
         seat.call = None;
+        let may_buy = !self.settings.grace.is_zero() && seat.order.allows_overage();
         match (result, &mut seat.again) {
             (Ok(Answer { reply: Reply::Beat(beat), sent }), _) => {
                 seat.view.extend(beat);
@@ -237,34 +256,38 @@ impl Engine {
                 }
                 // It was granted unnoticed, so long ago that it has expired as well.
                 Some(ended) if ended.code == Some(Code::LeaseExpired) => {
-                    seat.begin_replacement(self.now);
-                    self.retry(id, ended.into());
+                    seat.begin_replacement(Cost::Free, self.now);
+                    self.retry(id, ended.into(), call.not_before);
                 }
                 Some(ended) => self.lose(id, ended.into()),
             },
             (Ok(_), _) => unreachable!("a seat sends heartbeats and checkouts"),
-            (Err(error), Some(_)) if error.is_refusal() => self.lose(id, error),
-            (Err(error), Some(again)) => {
-                again.unknown = unknown;
-                self.retry(id, error);
+            (Err(error), Some(Again { cost: Cost::Free, .. }))
+                if may_buy && error.code() == Some(Code::OverageDeclined) =>
+            {
+                seat.begin_replacement(Cost::Paid, self.now);
+                self.schedule(id, self.now.awake);
             }
-            (Err(error), None) if !error.is_gone() => self.retry(id, error),
+            (Err(error), Some(_)) if ends_replacement(&error) => self.lose(id, error),
+            (Err(error), Some(again)) => {
+                again.unknown = call.may_take_effect();
+                self.retry(id, error, call.not_before);
+            }
+            (Err(error), None) if !error.is_gone() => self.retry(id, error, call.not_before),
+            (Err(error), None) if error.code() == Some(Code::LeaseReleased) => self.lose(id, error),
             (Err(error), None) => {
-                if self.settings.grace.is_zero() || error.code() == Some(Code::LeaseReleased) {
-                    return self.lose(id, error);
-                }
                 self.file.remove(seat.lease_id());
-                seat.begin_replacement(self.now);
+                seat.begin_replacement(Cost::Free, self.now);
                 seat.failure = Some(error);
                 self.schedule(id, self.now.awake);
             }
         }
     }
 
-    fn retry(&mut self, id: SeatId, error: Error) {
+    fn retry(&mut self, id: SeatId, error: Error, not_before: Duration) {
         let Some(seat) = self.seats.get_mut(&id) else { return };
         let login_refused = error.proxy_status() == Some(407);
-        seat.refused |= error.is_refusal() && !error.is_gone();
+        seat.refused |= seat.again.is_none() && error.is_refusal();
         if seat.refused || login_refused || matches!(error, Error::Token(_)) {
             seat.view.set_refusal(seat.view.refusal().or(Some(error.clone())));
         }
@@ -281,7 +304,8 @@ impl Engine {
         if tells_cause(&error) || !seat.failure.as_ref().is_some_and(tells_cause) {
             seat.failure = Some(error);
         }
-        self.schedule(id, self.now.awake + pause.max(SHORTEST_PAUSE).min(left));
+        let due = not_before.max(self.now.awake) + pause.max(SHORTEST_PAUSE);
+        self.schedule(id, due.min(self.now.awake + left));
     }
 
     pub(super) fn lose(&mut self, id: SeatId, why: Error) {
@@ -305,6 +329,11 @@ impl Engine {
         }
         Some(seat)
     }
+}
+
+/// A rate limit passes, even if the reply doesn't say so.
+fn ends_replacement(error: &Error) -> bool {
+    error.is_refusal() && error.refusal().is_some_and(|refusal| refusal.status != 429)
 }
 
 /// Whether a failure says what keeps a lease from being extended, beyond that no answer came.

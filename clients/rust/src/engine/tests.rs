@@ -1,6 +1,7 @@
 //! The engine with a clock and a server that the tests play.
 
 mod jobs;
+mod regain;
 mod sleep;
 mod verified;
 mod waiting;
@@ -8,7 +9,7 @@ mod waiting;
 use std::pin::Pin;
 use std::task::{Context, Poll, Waker};
 
-use hyper::http::Response;
+use hyper::http::{Response, response};
 use serde_json::{Value, json};
 
 use super::*;
@@ -110,7 +111,11 @@ impl Rig {
     }
 
     fn land(&mut self, trip: &Trip, status: u16, body: Value) {
-        let response = Response::builder().status(status).body(body.to_string().into_bytes());
+        self.land_with(trip, Response::builder().status(status), body);
+    }
+
+    fn land_with(&mut self, trip: &Trip, head: response::Builder, body: Value) {
+        let response = head.body(body.to_string().into_bytes());
         self.tell([Message::Landed(trip.id, trip.request.read(&response.unwrap()))]);
     }
 
@@ -235,7 +240,7 @@ fn a_lease_that_expired_in_sleep_is_replaced_under_one_key() {
     assert_eq!(rig.engine.file.ids(), ["lease-2"]);
 
     // The application may remember only the first ID.
-    let mut returned = rig.ask(|caller| Message::Return("lease-1".into(), None, caller));
+    let mut returned = rig.ask(|caller| Message::give_back("lease-1".into(), None, caller));
     assert_eq!(body(&rig.answer("return", 200, receipt()))["lease_id"], "lease-2");
     ready(&mut returned).unwrap();
     rig.assert_idle();
@@ -364,7 +369,7 @@ fn the_heartbeats_of_ten_thousand_leases_take_few_requests() {
 fn a_key_that_may_not_use_batches_sends_its_calls_alone() {
     let mut rig = Rig::new(Duration::ZERO);
     let give_back =
-        |rig: &mut Rig| rig.ask(|caller| Message::Return("lease-1".into(), None, caller));
+        |rig: &mut Rig| rig.ask(|caller| Message::give_back("lease-1".into(), None, caller));
     let mut calls = [(); 3].map(|()| give_back(&mut rig));
     rig.answer("return", 200, receipt());
     rig.answer("batch", 403, json!({ "code": "missing_scope" }));
@@ -378,7 +383,7 @@ fn a_key_that_may_not_use_batches_sends_its_calls_alone() {
 #[test]
 fn closing_gives_up_in_time_and_says_so() {
     let (mut rig, _) = Rig::holding(Duration::ZERO);
-    let mut closed = rig.ask(Message::Close);
+    let mut closed = rig.ask(Message::close);
     assert!(matches!(ready(&mut rig.check_out(1, "bob")), Err(Error::Closed)));
     rig.next("return");
     (0..CLOSE_TIMEOUT.as_millis() / 100).for_each(|_| rig.step());

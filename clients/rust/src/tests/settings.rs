@@ -58,7 +58,12 @@ fn a_proxy_gets_the_whole_url_of_each_request_without_tls() {
     });
     let (url, key) = resolve(Some("http://acme.test:8080"), Some(KEY), None).unwrap();
     let home = Base::parse(&url).unwrap();
-    let dialer = Dialer { tls: None, home: home.clone(), proxy: Some(Proxy { base, login: None }) };
+    let dialer = Dialer {
+        tls: None,
+        home: home.clone(),
+        proxy: Some(Proxy { base, login: None }),
+        addresses: Default::default(),
+    };
     let http = Http::new(Default::default(), key, dialer);
     for _ in 0..2 {
         assert!(http.send(&home, &Request::of(&[&Operation::keys()]), PATIENCE).results.is_ok());

@@ -2,11 +2,12 @@
 //! blocked would hold up the others.
 
 use std::collections::HashMap;
+use std::process::ExitCode;
 use std::sync::{Arc, mpsc};
 use std::task::{Context, Wake, Waker};
 use std::thread;
 
-use driver::{Application, Interface, commands};
+use driver::{Application, Interface, commands, end};
 use serde_json::{Value, json};
 
 enum Event {
@@ -23,7 +24,7 @@ impl Wake for TaskWaker {
     }
 }
 
-fn main() {
+fn main() -> ExitCode {
     let (sender, events) = mpsc::channel();
     let input = sender.clone();
     thread::spawn(move || {
@@ -34,6 +35,7 @@ fn main() {
     let mut indexes: HashMap<Value, usize> = HashMap::new();
     for event in events {
         let index = match event {
+            Event::Command(command) if command["op"] == "end" => return end(&command),
             Event::Command(command) if command["op"] == "cancel" => {
                 tasks[indexes[&command["lease"]]] = None;
                 let error = json!({ "kind": "canceled", "message": "the future was dropped" });
@@ -53,4 +55,5 @@ fn main() {
         let context = &mut Context::from_waker(&waker);
         tasks[index].take_if(|task| task.as_mut().poll(context).is_ready());
     }
+    ExitCode::SUCCESS
 }

@@ -84,7 +84,7 @@ fn attributes_are_those_of_the_latest_token_for_the_whole_job() {
 #[test]
 fn the_id_of_a_further_lease_returns_the_job() {
     let (mut rig, view) = holding();
-    let mut returned = rig.ask(|caller| Message::Return("lease-2".into(), None, caller));
+    let mut returned = rig.ask(|caller| Message::give_back("lease-2".into(), None, caller));
     rig.answer("return", 200, receipt());
     ready(&mut returned).unwrap();
     assert!(matches!(view.peek().1, Status::Returned));

@@ -15,7 +15,7 @@ const NIGHTS: [fn(&mut Rig); 2] = [
 #[test]
 fn after_a_night_the_network_has_two_minutes_to_return() {
     for night in NIGHTS {
-        let (mut rig, view) = Rig::holding(HOUR);
+        let (mut rig, view) = Rig::holding(Duration::ZERO);
         for (seconds, id) in [(12, "lease-2"), (100, "lease-3")] {
             night(&mut rig);
             rig.outage(seconds * SECOND);
@@ -64,10 +64,10 @@ fn a_heartbeat_from_before_the_night_neither_delays_nor_confirms() {
 }
 
 #[test]
-fn a_grant_from_before_the_night_has_the_time_of_one_attempt() {
+fn a_grant_from_before_the_night_has_two_minutes_too() {
     let mut rig = Rig::new(Duration::ZERO);
     let _lease = rig.check_out(0, "alice");
     rig.sleep(8 * HOUR);
     rig.answer("checkout", 201, grant("lease-1"));
-    assert_eq!(rig.outage(HOUR), 7 * SECOND);
+    assert_eq!(rig.outage(HOUR), 120 * SECOND);
 }

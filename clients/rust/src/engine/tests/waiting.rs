@@ -70,7 +70,7 @@ fn closing_ends_a_wait_in_its_pause() {
     drop(rig.wait(0, HOUR));
     rig.answer("checkout", 202, ticket(1));
     assert!(rig.trips.is_empty());
-    let mut closed = rig.ask(Message::Close);
+    let mut closed = rig.ask(Message::close);
     rig.answer("ticket-1", 204, Value::Null);
     ready(&mut closed).unwrap();
     rig.assert_idle();
