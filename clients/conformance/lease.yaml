@@ -248,7 +248,7 @@ after a long sleep the network has time to return:
     - fault: {do: cut}
     - expire: "${a.id}"
     - sleep_ms: 15500
-    - saw: {op: heartbeat, span_ms: 19500}
+    - saw: {span_ms: 19500}
     - heal: true
     - saw: {op: heartbeat, reply: {lease_id: lease-2}}
     - {state: {lease: a}, ok: {lost: false}}

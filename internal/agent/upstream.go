@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
@@ -19,6 +18,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -49,19 +49,11 @@ func ParseServerURL(text string) (*url.URL, error) {
 	return u, nil
 }
 
-// ForServer prepares a transport for a tenant's server: one connection of HTTP/2, which is replaced soon
-// after it has gone silent.
-func ForServer(t *http.Transport, server *url.URL) *http.Transport {
-	t.ForceAttemptHTTP2, t.MaxIdleConnsPerHost = true, 64
+// ForServer returns a transport for a tenant's server: one connection of HTTP/2, which is replaced soon
+// after it has gone silent, even between calls.
+func ForServer(t *http.Transport) http.RoundTripper {
 	t.HTTP2 = &http.HTTP2Config{SendPingTimeout: 10 * time.Second, PingTimeout: 5 * time.Second}
-	if strings.HasSuffix(strings.ToLower(server.Hostname()), ".localhost") { // many resolvers don't know these (RFC 6761, 6.3)
-		t.Proxy = nil
-		t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-			_, port, _ := net.SplitHostPort(address)
-			return new(net.Dialer).DialContext(ctx, network, net.JoinHostPort("localhost", port))
-		}
-	}
-	return t
+	return licenseclient.Reconnecting(t)
 }
 
 // upstream is the way to the server. It repeats nothing, and follows no redirect.

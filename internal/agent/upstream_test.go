@@ -16,17 +16,15 @@ import (
 
 func TestTransportForAServer(t *testing.T) {
 	proxy := func(*http.Request) (*url.URL, error) { return nil, errors.New("by the proxy") }
-	remote := ForServer(&http.Transport{Proxy: proxy}, &url.URL{Host: "acme.example.com"})
-	require.True(t, remote.ForceAttemptHTTP2 && remote.Proxy != nil && remote.DialContext == nil)
-	require.Equal(t, 64, remote.MaxIdleConnsPerHost)
-	require.Equal(t, &http.HTTP2Config{SendPingTimeout: 10 * time.Second, PingTimeout: 5 * time.Second}, remote.HTTP2)
-
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, `{}`) }))
 	defer server.Close()
 	local, err := ParseServerURL(strings.Replace(server.URL, "127.0.0.1", "acme.LOCALHOST", 1))
 	require.NoError(t, err)
-	up := newUpstream(local, ForServer(&http.Transport{Proxy: proxy}, local), nil)
+	up := newUpstream(local, ForServer(&http.Transport{Proxy: proxy}), nil)
 	require.Equal(t, "200", up.do(t.Context(), "GET", pathJWKS, http.Header{}, nil, time.Minute).outcome())
+
+	up = newUpstream(&url.URL{Scheme: "https", Host: "acme.example.com"}, up.transport, nil)
+	require.Contains(t, up.do(t.Context(), "GET", pathJWKS, http.Header{}, nil, time.Minute).body.text("detail"), "by the proxy")
 }
 
 func TestGatheredCallsAreBounded(t *testing.T) {

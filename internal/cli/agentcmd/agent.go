@@ -112,12 +112,13 @@ func (cfg *agentConfig) check(changed func(flag string) bool) (*url.URL, error) 
 }
 
 // serverTransport returns the way to a tenant's server, with the client certificate of the environment.
-func serverTransport(server *url.URL, caFile string) (*http.Transport, error) {
+func serverTransport(caFile string) (http.RoundTripper, error) {
 	transport, err := cmdutil.NewHTTPTransport(caFile)
 	if err != nil {
 		return nil, err
 	}
-	return agent.ForServer(transport, server), cmdutil.PresentCertificate(transport, os.Getenv(cmdutil.EnvClientCert), os.Getenv(cmdutil.EnvClientKey))
+	err = cmdutil.PresentCertificate(transport, os.Getenv(cmdutil.EnvClientCert), os.Getenv(cmdutil.EnvClientKey))
+	return agent.ForServer(transport), err
 }
 
 func (cfg *agentConfig) openSite(server *url.URL, logger *slog.Logger) (*agent.Site, error) {
@@ -219,7 +220,7 @@ func (cfg *agentConfig) run(cmd *cobra.Command) (err error) {
 		}
 		backend, served[listener], ready.Fingerprint = site, control, site.Fingerprint()
 	} else {
-		transport, err := serverTransport(server, cfg.caFile)
+		transport, err := serverTransport(cfg.caFile)
 		if err != nil {
 			return err
 		}

@@ -248,7 +248,7 @@ func newSubmitter(caFile string) (s agent.Submitter, err error) {
 	}
 	s.APIKey = settings.APIKey
 	s.Hostname, _ = os.Hostname() // most keys need none
-	s.Transport, err = serverTransport(s.Server, caFile)
+	s.Transport, err = serverTransport(caFile)
 	return s, err
 }
 
