@@ -427,6 +427,11 @@ func TestSiteReplacesNoLeaseThatWasGivenBack(t *testing.T) {
 		s.do(200, opReturn, `{"crashed":true,"lease_id":"`+next.body.text("lease_id")+`"}`)
 		after(2 * time.Minute)
 		require.Equal(t, core.LeaseReleased, replace(next.body).code())
+
+		asleep := s.do(201, opCheckout, seat(`"ttl_seconds":60`))
+		require.Equal(t, 200, s.post(opReturn, `{"lease_id":"`+asleep.text("lease_id")+`"}`, "X-Hostname", "help-desk").status)
+		after(30 * time.Minute)
+		require.Equal(t, core.LeaseReleased, replace(asleep).code())
 	})
 }
 
