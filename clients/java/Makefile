@@ -1,4 +1,4 @@
-# Needs JDK 17 or newer. `check` needs JDK 25, Maven, to fetch its tools, and openssl.
+# Needs JDK 17 or newer. `check` needs JDK 25, Maven, to fetch its tools, openssl and unshare.
 # `driver-windows` needs micromamba, to fetch a JDK for Windows.
 
 VERSION := $(shell sed -n 's|^  <version>\(.*\)</version>|\1|p' pom.xml)

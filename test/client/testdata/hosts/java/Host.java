@@ -22,6 +22,7 @@ public class Host {
   public static void main(String[] args) throws Exception {
     TimeZone.getDefault(); // the JDK sets a property when it first needs the zone
     List<Object> before = state();
+    Object handler = Thread.currentThread().getUncaughtExceptionHandler();
 
     // With a CA file, the client leaves the JVM's default context for the host to set up later.
     // Without one, it has to ask for that context, which makes the JVM read its properties.
@@ -30,6 +31,7 @@ public class Host {
       unchanged(before, state());
     }
     unchanged(before, state());
+    unchanged(handler, Thread.currentThread().getUncaughtExceptionHandler());
     System.setProperty("javax.net.ssl.trustStore", "trust.p12");
     System.setProperty("javax.net.ssl.trustStorePassword", "changeit");
     URI keys = URI.create(System.getenv("LICENSE_SERVER_URL") + "/.well-known/jwks.json");

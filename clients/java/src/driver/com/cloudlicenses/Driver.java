@@ -32,10 +32,32 @@ final class Driver {
         new BufferedReader(new InputStreamReader(new FileInputStream(FileDescriptor.in), UTF_8));
     for (String line = in.readLine(); line != null; line = in.readLine()) {
       Json command = Json.parse(line.getBytes(UTF_8));
+      if (command.text("op").equals("end")) {
+        end(command.text("by"));
+        continue;
+      }
       Thread thread = new Thread(() -> driver.answer(command));
       thread.setDaemon(true);
       thread.start();
     }
+  }
+
+  private static void end(String by) throws IOException {
+    switch (by) {
+      case "status" -> System.exit(3);
+      case "interrupt" ->
+          new ProcessBuilder("/bin/sh", "-c", "kill -INT " + ProcessHandle.current().pid()).start();
+      default -> throw new IllegalStateException("the application has a bug");
+    }
+  }
+
+  private static void shutDown(LicenseClient client) {
+    try {
+      Thread.sleep(2000);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    client.close();
   }
 
   void answer(Json command) {
@@ -139,7 +161,13 @@ final class Driver {
       options.clientCertificate(
           Path.of(command.text("client_cert")), Path.of(command.text("client_key")));
     }
-    return options.endpoints(command.texts("endpoints")).build();
+    boolean returnAtExit = !command.has("return_at_exit") || command.flag("return_at_exit");
+    LicenseClient client =
+        options.endpoints(command.texts("endpoints")).returnAtExit(returnAtExit).build();
+    if (!returnAtExit) {
+      Runtime.getRuntime().addShutdownHook(new Thread(() -> shutDown(client)));
+    }
+    return client;
   }
 
   private static void ifGiven(Json command, String name, Consumer<String> option) {

@@ -330,6 +330,11 @@ public final class CheckoutRequest {
         : request;
   }
 
+  /** Tells it of a request that does not wait. */
+  boolean allowsOverage() {
+    return !Boolean.FALSE.equals(members.get("allow_overage"));
+  }
+
   /** Returns the caller's key, or a new one. */
   String key() {
     return idempotencyKey != null ? idempotencyKey : UUID.randomUUID().toString();

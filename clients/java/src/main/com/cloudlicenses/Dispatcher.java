@@ -272,6 +272,7 @@ final class Dispatcher {
     }
     try {
       if (reply == null) {
+        transport.unanswered(trip.exchange, failure);
         throw failure;
       }
       accept(trip, reply);
@@ -388,7 +389,7 @@ final class Dispatcher {
         retry(call, failure);
       } else if (batch) {
         call.alone = true; // the refusal may be about the batch, or about another call in it
-        resume(call, 0);
+        retry(call, failure);
       } else {
         finish(
             call,

@@ -23,6 +23,8 @@ final class Exchange {
   boolean deletes;
   String apiKey;
   volatile HttpProxy proxy; // null unless it goes through one
+  Link link; // null until it has one. The transport's lock guards this and the next
+  long repliesBefore; // how many the transport had got by then
   private final String body;
   private boolean sent;
   private boolean over;

@@ -9,8 +9,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Keeps one lease alive, replaces it if it expires within the grace period, and returns it, as
- * docs/reference/lease-life.md says. Used on the loop only.
+ * Keeps one lease alive, replaces it if it expires, and returns it, as docs/reference/lease-life.md
+ * says. Used on the loop only.
  */
 final class Keeper extends Hold {
   /** The cause of a failed heartbeat may not go away with time, such as a changed key. */
@@ -20,14 +20,23 @@ final class Keeper extends Hold {
   private static final int MOMENTS = 64;
 
   /** How long the network may take to return after a sleep. */
-  private static final long LONGEST_WAKING = 120 * Loop.SECOND;
+  private static final long WAKING = 120 * Loop.SECOND;
 
   /** The checkout that replaces an expired lease. It keeps its key until it has an answer. */
   private final class Replacement {
     final String key =
         "replaces:" + grant.id() + ":" + again.ttl().toSeconds() + ":" + UUID.randomUUID();
     final Loop.Moment asked = loop.now();
+    final boolean regains; // or else it may buy overage
     boolean unknown;
+
+    Replacement(boolean regains) {
+      this.regains = regains;
+    }
+
+    String body() {
+      return (regains ? again.set("regain", true) : again).body();
+    }
   }
 
   /** Every ID that the lease or its job has had: the application may return it by any. */
@@ -149,8 +158,7 @@ final class Keeper extends Hold {
     long grace = settings.graceNanos();
     long deadline = confirmed.nanos() + grant.ttlNanos() + (refused ? 0 : grace);
     long asleep = now.asleepNanos() - confirmed.asleepNanos();
-    long waking = Math.max(Math.min(grace, LONGEST_WAKING), settings.attemptTimeoutNanos());
-    return Math.min(deadline + asleep, Math.max(deadline, now.wokeNanos() + waking)) - now.nanos();
+    return Math.min(deadline + asleep, Math.max(deadline, now.wokeNanos() + WAKING)) - now.nanos();
   }
 
   /** A little less than the interval, so that leases that began together drift apart. */
@@ -189,11 +197,11 @@ final class Keeper extends Hold {
       extend(answer);
     } else if (!isGone(failure)) {
       tryAgain(failure);
-    } else if (settings.graceNanos() == 0 || failure instanceof Refused.LeaseReleased) {
+    } else if (failure instanceof Refused.LeaseReleased) {
       lose(failure);
     } else {
       lastFailure = failure;
-      replacement = new Replacement();
+      replacement = new Replacement(true);
       schedule(0);
     }
   }
@@ -216,7 +224,7 @@ final class Keeper extends Hold {
   }
 
   private void tryAgain(LicenseException failure) {
-    boolean byServer = isRefusal(failure) && !isGone(failure);
+    boolean byServer = replacement == null && isRefusal(failure);
     if (refusal == null
         && (byServer || failure instanceof TokenException || HttpProxy.refusesLogin(failure))) {
       refusal = failure;
@@ -226,7 +234,8 @@ final class Keeper extends Hold {
       lastFailure = failure;
     }
     refused |= byServer;
-    long after = failure instanceof RefusedException e ? Loop.nanos(e.retryAfter()) : 0;
+    Throwable reply = failure instanceof UnfinishedException ? failure.getCause() : failure;
+    long after = reply instanceof RefusedException e ? Loop.nanos(e.retryAfter()) : 0;
     if (HttpProxy.refusesLogin(failure)) {
       after = grant.intervalNanos();
     } else if (failure instanceof Refused.LicenseNotActive) {
@@ -241,7 +250,7 @@ final class Keeper extends Hold {
 
   private void replace(long limit) {
     Call<Grant> checkout =
-        Call.checkout(again.body(), replacement.key).provedTo(root).inBackground();
+        Call.checkout(replacement.body(), replacement.key).provedTo(root).inBackground();
     checkout.unknown = replacement.unknown;
     call =
         dispatcher.start(
@@ -254,7 +263,7 @@ final class Keeper extends Hold {
     Replacement asked = replacement;
     asked.unknown = call.mayHaveArrived();
     call = null;
-    boolean denied = isRefusal(failure);
+    boolean denied = isRefusal(failure) && ((RefusedException) failure).status() != 429;
     RefusedException ended = failure == null ? answer.value().ended() : null;
     if (failure == null && ended == null) {
       takeOver(answer, asked.asked);
@@ -262,13 +271,20 @@ final class Keeper extends Hold {
       boolean noSeat = denied || ended != null || !asked.unknown;
       returned(noSeat ? null : failure);
     } else if (ended instanceof Refused.LeaseExpired) {
-      replacement = new Replacement(); // its grant was lost, and has expired as well
+      replacement = new Replacement(true); // its grant was lost, and has expired as well
       tryAgain(ended);
+    } else if (failure instanceof Refused.OverageDeclined && denied && asked.regains && mayBuy()) {
+      replacement = new Replacement(false);
+      schedule(0);
     } else if (denied || ended != null) {
       lose(denied ? failure : ended);
     } else {
       tryAgain(failure);
     }
+  }
+
+  private boolean mayBuy() {
+    return settings.graceNanos() > 0 && again.allowsOverage();
   }
 
   private void takeOver(Call.Answer<Grant> answer, Loop.Moment asked) {
@@ -351,7 +367,7 @@ final class Keeper extends Hold {
 
   private void sendReturn() {
     dispatcher.start(
-        Call.giveBack(grant.id(), undelivered).inBackground(),
+        Call.giveBack(grant.id(), undelivered || Exit.isCrash()).inBackground(),
         settings.timeoutNanos(),
         (answer, failure) -> Loop.toward(returning, () -> returned(failure)));
   }

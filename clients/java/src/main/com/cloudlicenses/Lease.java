@@ -11,8 +11,8 @@ import java.util.function.Consumer;
  * Seats that are checked out. Heartbeats keep them until the lease is closed or lost. Safe for
  * concurrent use.
  *
- * <p>With a {@linkplain LicenseClient.Builder#gracePeriod grace period}, an expired lease is
- * checked out again. This object then describes the new one.
+ * <p>A lease that has expired, as while the machine slept, is checked out again. This object then
+ * describes the new one.
  */
 public final class Lease implements AutoCloseable {
   private final Loop loop;
@@ -205,6 +205,8 @@ public final class Lease implements AutoCloseable {
    * Stops the heartbeats and returns the seats. It waits for up to three seconds, also in a thread
    * that is interrupted, and throws nothing. If the server is away, the return goes on in the
    * background.
+   *
+   * <p>It cannot tell that an exception is leaving a {@code try} block, so that is no crash.
    */
   @Override
   public void close() {

@@ -41,7 +41,7 @@ final class Leases {
   Leases(Settings settings, Loop loop) {
     this.settings = settings;
     this.loop = loop;
-    transport = new Transport(settings, loop.workers);
+    transport = new Transport(settings, loop);
     transport.prepare();
     dispatcher = new Dispatcher(settings, loop, transport);
     file = new LeaseFile(settings.leaseDirectory(), settings.leasePrefix());

@@ -15,12 +15,15 @@ import javax.net.ssl.SSLContext;
  * Checks seats out of one tenant's license server. Safe for concurrent use: make one for the whole
  * application. Its seats are returned when it is closed, or else when the JVM shuts down.
  *
+ * <p>After an uncaught exception they are returned as crashed, so the restart is free. A {@code
+ * try} block with the client or the lease as its resource closes them too early for that.
+ *
  * <pre>{@code
- * try (LicenseClient client = LicenseClient.builder().productId("davinci-configurator-se").build();
- *     Lease lease = client.checkout("alice@mercedes.com")) {
- *   lease.onLost(cause -> saveAndStop());
- *   work();
- * }
+ * LicenseClient client = LicenseClient.builder().productId("davinci-configurator-se").build();
+ * Lease lease = client.checkout("alice@mercedes.com");
+ * lease.onLost(cause -> saveAndStop());
+ * work();
+ * client.close();
  * }</pre>
  */
 public final class LicenseClient implements AutoCloseable {
@@ -32,19 +35,15 @@ public final class LicenseClient implements AutoCloseable {
   private final TokenVerifier verifier;
   private final Borrower borrower;
   private final BorrowedLeases borrowedLeases;
-  private final Thread hook = new Thread(this::returnAll, "cloudlicenses-shutdown");
+  private final Exit exit;
 
-  private LicenseClient(Settings settings) {
+  private LicenseClient(Settings settings, boolean returnAtExit) {
     leases = new Leases(settings, new Loop(settings.wallMillis()));
     loop = leases.loop;
     verifier = TokenVerifier.builder().client(this).build();
     borrower = new Borrower(leases, verifier);
     borrowedLeases = new BorrowedLeases(borrower, loop);
-    try {
-      Runtime.getRuntime().addShutdownHook(hook);
-    } catch (IllegalStateException e) {
-      // The JVM is shutting down already, so only close() can return the seats.
-    }
+    exit = new Exit(returnAtExit ? this::returnAll : () -> {});
   }
 
   /** {@return a builder whose defaults come from the environment, or a file of settings} */
@@ -54,7 +53,7 @@ public final class LicenseClient implements AutoCloseable {
 
   /** {@return the name of this process's account, which is the command's default user} */
   public static String loginName() {
-    return Machine.loginName(System.getProperty("user.name", ""), Machine.environment());
+    return Login.name(System.getProperty("user.name", ""), Machine.environment());
   }
 
   /**
@@ -185,11 +184,7 @@ public final class LicenseClient implements AutoCloseable {
   @Override
   public void close() {
     returnAll();
-    try {
-      Runtime.getRuntime().removeShutdownHook(hook);
-    } catch (IllegalStateException e) {
-      // The JVM is shutting down, and the hook finds nothing left to do.
-    }
+    exit.close();
   }
 
   private void returnAll() {
@@ -228,6 +223,7 @@ public final class LicenseClient implements AutoCloseable {
     String userAgent;
     Path leaseDirectory;
     boolean leaseFile = true;
+    boolean returnAtExit = true;
     boolean separate;
 
     private Builder() {}
@@ -318,8 +314,8 @@ public final class LicenseClient implements AutoCloseable {
     }
 
     /**
-     * Lets the application go on beyond the TTL while the server is away. A lease that has expired
-     * meanwhile is checked out again, and lost only if that is refused.
+     * Lets the application go on beyond the TTL while the server is away. It also lets the
+     * replacement of an expired lease buy overage, if the checkout allowed that.
      *
      * @param period zero by default
      * @return this builder
@@ -491,6 +487,18 @@ public final class LicenseClient implements AutoCloseable {
     }
 
     /**
+     * Turns the shutdown hook that returns the seats on or off. Hooks run at the same time, so turn
+     * it off if one of yours needs the seats. Heartbeats then go on until you close the client.
+     *
+     * @param returns true by default
+     * @return this builder
+     */
+    public Builder returnAtExit(boolean returns) {
+      returnAtExit = returns;
+      return this;
+    }
+
+    /**
      * Sends each call in a request of its own, instead of gathering concurrent ones.
      *
      * @param separate false by default
@@ -508,7 +516,7 @@ public final class LicenseClient implements AutoCloseable {
      * @throws ConfigException if an option is missing or unusable
      */
     public LicenseClient build() {
-      return new LicenseClient(Settings.of(this));
+      return new LicenseClient(Settings.of(this), returnAtExit);
     }
   }
 }

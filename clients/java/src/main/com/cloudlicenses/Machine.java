@@ -33,6 +33,7 @@ final class Machine {
 
   private static final String SYSTEM = System.getProperty("os.name", "");
   static final boolean WINDOWS = SYSTEM.startsWith("Windows");
+  static final boolean LINUX = SYSTEM.startsWith("Linux");
   static final boolean MAC = SYSTEM.startsWith("Mac");
 
   /** Some systems run a program to tell it, so it is asked for once. */
@@ -43,26 +44,13 @@ final class Machine {
   private Machine() {}
 
   static String hostname() {
-    String name = SYSTEM.startsWith("Linux") ? read("/proc/sys/kernel/hostname") : null;
+    String name = LINUX ? read("/proc/sys/kernel/hostname") : null;
     try {
       return (name != null ? name : InetAddress.getLocalHost().getHostName())
           .replaceAll("\\p{Cc}", "");
     } catch (IOException e) {
       return ""; // the server decides by the other facts that it has
     }
-  }
-
-  /** The JVM calls an account without a name "?". */
-  static String loginName(String account, Map<String, String> environment) {
-    for (String name :
-        new String[] {account, environment.get("USER"), environment.get("LOGNAME")}) {
-      if (name != null && !name.isEmpty() && !name.equals("?")) {
-        return name.substring(name.lastIndexOf('\\') + 1);
-      }
-    }
-    Matcher id =
-        Pattern.compile("(?m)^Uid:\\s+(\\d+)").matcher(String.valueOf(read("/proc/self/status")));
-    return id.find() ? id.group(1) : run("/usr/bin/id", "-u").strip();
   }
 
   /** On Windows the case of a name does not matter, but in the JDK's map it does. */
@@ -108,7 +96,7 @@ final class Machine {
     return "";
   }
 
-  private static String read(String file) {
+  static String read(String file) {
     try (InputStream in = new FileInputStream(file)) {
       return new String(in.readAllBytes(), UTF_8).strip();
     } catch (IOException e) {
@@ -129,7 +117,7 @@ final class Machine {
     return values;
   }
 
-  private static String run(String... command) {
+  static String run(String... command) {
     try {
       Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
       process.onExit().orTimeout(5, TimeUnit.SECONDS).exceptionally(e -> process.destroyForcibly());

@@ -8,11 +8,13 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -55,6 +57,7 @@ final class Relay implements Closeable {
 
   private final String ticketLine = "\r\n" + TICKET_HEADER + ": " + ticket + "\r\n";
   private final InetSocketAddress node;
+  private final InetSocketAddress peer;
   private final HttpProxy proxy; // null for a direct connection
   private final String plainLines; // take the ticket's place in a request without TLS
   private final int tunnelTimeoutMillis;
@@ -64,15 +67,11 @@ final class Relay implements Closeable {
   private final Map<String, Exchange> expected = new ConcurrentHashMap<>();
   private volatile IOException failure;
 
-  Relay(
-      InetSocketAddress node,
-      HttpProxy proxy,
-      String hostnameBytes,
-      Duration tunnelTimeout,
-      Executor workers)
+  Relay(Link.Route route, String hostnameBytes, Duration tunnelTimeout, Executor workers)
       throws IOException {
-    this.node = node;
-    this.proxy = proxy;
+    node = route.node();
+    peer = route.peer();
+    proxy = route.proxy();
     plainLines =
         "\r\n"
             + (hostnameBytes.isEmpty() ? "" : "X-Hostname: " + hostnameBytes + "\r\n")
@@ -167,18 +166,25 @@ final class Relay implements Closeable {
 
   private boolean connect(Socket server, boolean tunnel) {
     try {
-      server.setTcpNoDelay(true);
-      server.connect(
-          proxy == null
-              ? new InetSocketAddress(node.getHostString(), node.getPort())
-              : new InetSocketAddress(proxy.host(), proxy.port()),
-          (int) Transport.CONNECT_TIMEOUT.toMillis());
+      dial(server);
       int status = proxy != null && tunnel ? askForTunnel(server) : 200;
       failure = status / 100 == 2 ? null : proxy.refusal(status);
       return status / 100 == 2;
     } catch (IOException e) {
       failure = proxy == null ? e : proxy.unreachable(e);
       return false;
+    }
+  }
+
+  /** Like HttpClient, it reports an address without a route as one that refuses. */
+  private void dial(Socket server) throws IOException {
+    InetSocketAddress address =
+        peer.isUnresolved() ? new InetSocketAddress(peer.getHostString(), peer.getPort()) : peer;
+    try {
+      server.setTcpNoDelay(true);
+      server.connect(address, (int) Link.CONNECT_TIMEOUT.toMillis());
+    } catch (SocketException e) {
+      throw new ConnectException(e.getMessage());
     }
   }
 

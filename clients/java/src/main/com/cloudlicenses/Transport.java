@@ -1,30 +1,29 @@
 package com.cloudlicenses;
 
+import com.cloudlicenses.Link.Route;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
-import java.net.ProxySelector;
-import java.net.URI;
 import java.net.UnknownHostException;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
 import java.nio.channels.UnresolvedAddressException;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.CertificateException;
-import java.time.Duration;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Executor;
 import javax.net.ssl.SSLException;
 
 /**
  * Sends requests to any node under the tenant's name.
  *
  * <p>HttpClient takes Host, SNI and the name to verify from the URL, and overriding Host needs a
- * property that affects the whole JVM. So the URL is always the tenant's, and another node is made
- * the proxy: directly without TLS, since servers must accept a target in absolute form (RFC 9112,
- * 3.2.2), and through a {@link Relay} with TLS.
+ * property that affects the whole JVM. So the URL is always the tenant's, and another node, or one
+ * of several addresses, is made the proxy: directly without TLS, since servers must accept a target
+ * in absolute form (RFC 9112, 3.2.2), and through a {@link Relay} with TLS.
  *
  * <p>Over HTTP/1.1, HttpClient turns every header byte beyond ASCII into a question mark. A machine
  * with such a name uses HTTP/2 with TLS, and the relay without.
@@ -33,39 +32,38 @@ import javax.net.ssl.SSLException;
  * to log in for a tunnel, repeats a password that was refused, and hides the status of a refusal.
  */
 final class Transport {
-  /** With more, an address that drops packets would use up a whole attempt. */
-  static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
-
   private static final int MAX_LINKS = 16;
 
-  /** A node's address, and the proxy before it or null. */
-  private record Route(InetSocketAddress address, HttpProxy proxy) {}
-
-  /** What serves one route. The relay may be null. */
-  private record Link(HttpClient http, Relay relay) {}
+  /** For this long, an attempt goes on to the next address when one refuses the connection. */
+  private static final long FRESH = Loop.SECOND;
 
   private final Settings settings;
-  private final Executor workers;
+  private final Loop loop;
   private final boolean secure;
-  private final boolean asciiHostname;
   private final String hostnameBytes;
   private final Map<Route, Link> links = new LinkedHashMap<>(16, 0.75f, true);
+  private final Addresses addresses = new Addresses();
+  private long replies;
   private boolean closed;
 
-  Transport(Settings settings, Executor workers) {
+  Transport(Settings settings, Loop loop) {
     this.settings = settings;
-    this.workers = workers;
+    this.loop = loop;
     secure = settings.server().getScheme().equals("https");
     hostnameBytes =
         new String(
             settings.hostname().getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
-    asciiHostname = hostnameBytes.equals(settings.hostname());
   }
 
-  /** Loads HttpClient, which is slow enough on a cold JVM to eat into the first attempt. */
+  /**
+   * Loads HttpClient, which is slow enough on a cold JVM to eat into the first attempt. It asks no
+   * resolver, since the machine may be offline.
+   */
   void prepare() {
+    Route route = Route.to(settings.server(), settings.proxies().pick(settings.server()));
+    boolean loopback = Router.isLoopbackName(route.peer().getHostString());
     try {
-      link(route(settings.server()));
+      link(loopback ? route.via(addresses.of(route.peer()).get(0)) : route);
     } catch (IOException e) {
       // The first call tries again, and reports it.
     }
@@ -77,35 +75,36 @@ final class Transport {
    * completes on the common pool, where a busy application would hold up the heartbeats.
    */
   HttpResponse<byte[]> send(Exchange exchange) throws IOException, InterruptedException {
-    Route route = route(exchange.node);
-    exchange.proxy = route.proxy();
-    try {
-      return send(exchange, route);
-    } catch (ConnectException e) {
-      if (!Router.isLoopbackName(exchange.node.getHost())) {
-        throw e;
+    exchange.proxy = settings.proxies().pick(exchange.node);
+    Route route = Route.to(exchange.node, exchange.proxy);
+    Iterator<InetSocketAddress> peers = addresses.of(route.peer()).iterator();
+    long began = System.nanoTime();
+    while (true) {
+      Link link = enter(route.via(peers.next()), exchange);
+      try {
+        return send(exchange, link);
+      } catch (IOException e) {
+        Throwable cause = e instanceof HttpProxy.Failure ? e.getCause() : e;
+        boolean mayGoOn = peers.hasNext() && System.nanoTime() - began < FRESH;
+        if (!(cause instanceof ConnectException && mayGoOn)) {
+          throw e;
+        }
+        addresses.failed(link.route.peer());
+      } finally {
+        leave(link);
       }
-      return send(
-          exchange,
-          new Route(InetSocketAddress.createUnresolved("::1", Router.port(exchange.node)), null));
     }
   }
 
-  private HttpResponse<byte[]> send(Exchange exchange, Route route)
+  private HttpResponse<byte[]> send(Exchange exchange, Link link)
       throws IOException, InterruptedException {
-    Link link = link(route);
-    Relay relay = link.relay();
+    Relay relay = link.relay;
     HttpResponse<byte[]> reply;
     try {
-      reply = link.http().send(request(exchange, relay), info -> new Exchange.BoundedBody());
+      reply = link.http.send(request(exchange, relay), info -> new Exchange.BoundedBody());
     } catch (IOException e) {
       IOException beyond = relay == null ? null : relay.failure();
       throw beyond != null && secure ? beyond : e;
-    } catch (InterruptedException e) {
-      if (link.http().version() == HttpClient.Version.HTTP_2) {
-        retire(route, link); // or every further attempt would use the same silent connection
-      }
-      throw e;
     } finally {
       if (relay != null) {
         relay.forget(exchange);
@@ -115,7 +114,8 @@ final class Transport {
       IOException beyond = relay.failure();
       throw beyond != null ? beyond : new ConnectException();
     }
-    if (route.proxy() != null && !secure) {
+    answered(link);
+    if (exchange.proxy != null && !secure) {
       blameProxy(exchange, reply);
     }
     return reply;
@@ -154,73 +154,76 @@ final class Transport {
     return request.build();
   }
 
-  private Route route(URI node) {
-    return new Route(address(node), settings.proxies().pick(node));
-  }
-
-  private static InetSocketAddress address(URI node) {
-    String host = Router.isLoopbackName(node.getHost()) ? "127.0.0.1" : node.getHost();
-    return InetSocketAddress.createUnresolved(host, Router.port(node));
-  }
-
   private synchronized Link link(Route route) throws IOException {
     if (closed) {
       throw new IOException("the client is closed");
     }
     Link link = links.get(route);
-    if (link == null || (link.relay() != null && link.relay().isClosed())) {
-      if (links.size() == MAX_LINKS) {
-        Map.Entry<Route, Link> eldest = links.entrySet().iterator().next();
-        retire(eldest.getKey(), eldest.getValue());
-      }
-      link = newLink(route);
-      links.put(route, link);
+    if (link != null && (link.relay == null || !link.relay.isClosed())) {
+      return link;
     }
+    if (link != null) {
+      retire(link);
+    } else if (links.size() == MAX_LINKS) {
+      retire(links.values().iterator().next());
+    }
+    link = new Link(route, settings, hostnameBytes, loop.workers);
+    links.put(route, link);
     return link;
   }
 
-  private Link newLink(Route route) throws IOException {
-    InetSocketAddress address = route.address();
-    HttpClient.Builder http =
-        HttpClient.newBuilder()
-            .version(
-                secure && !asciiHostname ? HttpClient.Version.HTTP_2 : HttpClient.Version.HTTP_1_1)
-            .followRedirects(HttpClient.Redirect.NEVER)
-            .sslContext(settings.tls())
-            .executor(workers);
-    URI server = settings.server();
-    boolean elsewhere = Router.isLoopbackName(server.getHost()) || !address.equals(address(server));
-    Relay relay = null;
-    Duration attempt = Duration.ofNanos(settings.attemptTimeoutNanos());
-    // With another node to try, connecting has less time. HttpClient would count the handshake too.
-    boolean strict = settings.homes().size() > 1;
-    if (route.proxy() != null || (secure ? elsewhere || strict : !asciiHostname)) {
-      relay = new Relay(address, route.proxy(), hostnameBytes, attempt, workers);
-      http.proxy(ProxySelector.of(relay.address()));
-    } else {
-      http.proxy(elsewhere ? ProxySelector.of(address) : HttpClient.Builder.NO_PROXY);
+  private synchronized Link enter(Route route, Exchange exchange) throws IOException {
+    Link link = link(route);
+    link.requests++;
+    exchange.link = link;
+    exchange.repliesBefore = replies;
+    return link;
+  }
+
+  private synchronized void leave(Link link) {
+    link.requests--;
+    link.closeIfDone(loop);
+  }
+
+  private synchronized void answered(Link link) {
+    replies++;
+    link.lastReply = replies;
+  }
+
+  /**
+   * Keeps the next attempt off the connections and the address that have left an exchange without
+   * an answer. Over HTTP/1.1, HttpClient closes the exchange's own connection.
+   */
+  synchronized void unanswered(Exchange exchange, IOException failure) {
+    Link link = exchange.link;
+    if (link == null || link.retired) {
+      return;
     }
-    http.connectTimeout(strict && relay == null ? CONNECT_TIMEOUT : attempt);
-    try {
-      return new Link(http.build(), relay);
-    } catch (RuntimeException e) { // out of file descriptors, for one
-      closeQuietly(relay);
-      throw new IOException(e);
+    boolean silent = link.lastReply <= exchange.repliesBefore;
+    if (silent) {
+      addresses.failed(link.route.peer());
+    }
+    if (link.lastReply == 0) { // it has no idle connections, and says nothing about those of others
+      if (link.isMultiplexed() && failure instanceof HttpTimeoutException) {
+        retire(link);
+      }
+    } else if (replies == exchange.repliesBefore) {
+      reconnect(); // a NAT drops all idle connections together
+    } else if (silent || link.isMultiplexed()) {
+      retire(link);
     }
   }
 
-  private synchronized void retire(Route route, Link link) {
-    links.remove(route, link);
-    closeQuietly(link.relay());
-    // Before Java 21, an HttpClient lets go of its connections when it is collected.
-    if (link.http() instanceof AutoCloseable http) {
-      workers.execute(() -> closeQuietly(http));
-    }
+  /** Requests that are under way may finish. */
+  private void retire(Link link) {
+    links.remove(link.route);
+    link.retired = true;
+    link.closeIfDone(loop);
   }
 
   /** Makes later requests use new connections. */
   synchronized void reconnect() {
-    Map.copyOf(links).forEach(this::retire);
+    List.copyOf(links.values()).forEach(this::retire);
   }
 
   synchronized void close() {

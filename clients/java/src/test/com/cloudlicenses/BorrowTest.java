@@ -180,11 +180,10 @@ class BorrowTest {
 
   @Test
   void anAccountWithoutANameHasALoginName() throws Exception {
-    assertEquals("anna", Machine.loginName("CORP\\anna", Map.of("USER", "ben")));
-    assertEquals("ben", Machine.loginName("?", Map.of("USER", "ben", "LOGNAME", "cem")));
-    assertEquals("cem", Machine.loginName("?", Map.of("USER", "", "LOGNAME", "cem")));
-    assertEquals(
-        Files.getAttribute(folder, "unix:uid").toString(), Machine.loginName("?", Map.of()));
+    assertEquals("anna", Login.name("CORP\\anna", Map.of("USER", "ben")));
+    assertEquals("ben", Login.name("?", Map.of("USER", "ben", "LOGNAME", "cem")));
+    assertEquals("cem", Login.name("?", Map.of("USER", "", "LOGNAME", "cem")));
+    assertEquals(Files.getAttribute(folder, "unix:uid").toString(), Login.name("?", Map.of()));
   }
 
   @Test

@@ -61,7 +61,7 @@ class LeaseTest {
 
   @Test
   void aLeaseThatExpiredInSleepIsReplacedUnderOneKey() throws Exception {
-    try (LicenseClient client = server.client().gracePeriod(Duration.ofMinutes(1)).build()) {
+    try (LicenseClient client = server.client().build()) {
       Lease lease = client.checkout("alice");
       server.answers.put(
           "heartbeat",

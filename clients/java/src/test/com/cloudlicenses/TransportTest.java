@@ -13,6 +13,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ProxySelector;
 import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +23,11 @@ import java.security.KeyStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
@@ -184,11 +191,44 @@ class TransportTest {
               .hostname("MÜLLER-PC")
               .build()) {
         Exchange exchange = new Exchange(client.leases.settings.server(), "/", "{}", null);
-        Transport transport = new Transport(client.leases.settings, client.leases.loop.workers);
+        Transport transport = new Transport(client.leases.settings, client.leases.loop);
         assertThrows(IOException.class, () -> transport.send(exchange));
         assertFalse(exchange.end());
         transport.close();
       }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void anIdleConnectionIsKeptOnlyWhileRepliesArrive(boolean arrive) throws Exception {
+    try (FakeServer server = new FakeServer()) {
+      List<Integer> ports = new CopyOnWriteArrayList<>();
+      server.answers.put(
+          "ping",
+          call -> {
+            ports.add(call.request().getRemoteAddress().getPort());
+            return Map.of("status", 200);
+          });
+      Settings settings = Settings.of(server.client());
+      Transport transport = new Transport(settings, new Loop(System::currentTimeMillis));
+      Supplier<Exchange> ping = () -> new Exchange(settings.server(), "/ping", "{}", null);
+      transport.send(ping.get());
+      CountDownLatch answer = server.hold("return");
+      Exchange slow = new Exchange(settings.server(), "/return", "{\"lease_id\":\"a\"}", null);
+      FutureTask<HttpResponse<byte[]>> late = new FutureTask<>(() -> transport.send(slow));
+      new Thread(late).start();
+      FakeServer.await(() -> !server.returned().isEmpty());
+      if (arrive) {
+        transport.send(ping.get());
+      }
+      transport.unanswered(slow, new HttpTimeoutException("no answer in time"));
+      answer.countDown();
+      assertEquals(200, late.get().statusCode(), "a request that is under way may finish");
+      List<Integer> known = List.copyOf(ports);
+      transport.send(ping.get());
+      assertEquals(arrive, known.contains(ports.get(known.size())));
+      transport.close();
     }
   }
 
@@ -197,8 +237,7 @@ class TransportTest {
     try (FakeServer server = new FakeServer();
         Relay relay =
             new Relay(
-                InetSocketAddress.createUnresolved("127.0.0.1", server.port()),
-                null,
+                Link.Route.to(URI.create("https://127.0.0.1:" + server.port()), null),
                 "",
                 Duration.ofSeconds(7),
                 task -> new Thread(task).start());
