@@ -2,11 +2,12 @@
 
 import { createReadStream, createWriteStream, writeSync } from 'node:fs';
 import { createInterface } from 'node:readline';
+import { setTimeout as work } from 'node:timers/promises';
 import * as cl from '../src/index.js';
 
 interface Command {
   id: number;
-  op: keyof typeof operations;
+  op: keyof typeof operations | 'end';
   server_url?: string;
   api_key?: string;
   lease_dir?: string | null;
@@ -19,6 +20,8 @@ interface Command {
   timeout_ms?: number;
   attempt_timeout_ms?: number;
   grace_ms?: number;
+  return_at_exit?: boolean;
+  by: 'error' | 'status' | 'interrupt';
   ca_file?: string;
   client_cert?: string;
   client_key?: string;
@@ -48,6 +51,14 @@ let client: cl.LicenseClient | undefined;
 const leases = new Map<number, cl.Lease>();
 const cancelers = new Map<number, AbortController>();
 
+const ends = {
+  error() {
+    throw new Error('the application has a bug');
+  },
+  status: () => process.exit(3),
+  interrupt: () => process.kill(process.pid, 'SIGINT'),
+};
+
 const operations = {
   open(c: Command) {
     client = new cl.LicenseClient({
@@ -65,10 +76,12 @@ const operations = {
       timeoutMs: c.timeout_ms,
       attemptTimeoutMs: c.attempt_timeout_ms,
       graceMs: c.grace_ms,
+      returnAtExit: c.return_at_exit,
       caFile: c.ca_file,
       clientCert: c.client_cert,
       clientKey: c.client_key,
     });
+    if (c.return_at_exit === false) process.once('beforeExit', () => void work(2000).then(() => client?.close()));
     return { application: client.application };
   },
 
@@ -189,11 +202,17 @@ function write(line: object): void {
 // Under Wine, Node's standard streams cannot open a pipe of Linux, and each socket that closes looks at `process.stderr`.
 if (process.platform === 'win32') Object.defineProperty(process, 'stderr', { value: createWriteStream('', { fd: 2 }) });
 
-createInterface({ input: createReadStream('', { fd: 0 }) }).on('line', async (line) => {
-  const command: Command = JSON.parse(line);
+async function answer(command: Command, operation: (c: Command) => unknown): Promise<void> {
   try {
-    write({ id: command.id, ok: (await operations[command.op](command)) ?? {} });
+    write({ id: command.id, ok: (await operation(command)) ?? {} });
   } catch (error) {
     write({ id: command.id, error: explain(error) });
   }
+}
+
+createInterface({ input: createReadStream('', { fd: 0 }) }).on('line', (line) => {
+  const command: Command = JSON.parse(line);
+  // At once, since an exit would wait for the next read of the input.
+  if (command.op === 'end') ends[command.by]();
+  else void answer(command, operations[command.op]);
 });

@@ -59,6 +59,11 @@ export class Authorities {
     return `if that is the cluster's own CA or a proxy's, ${step}${this.#fileProblem}`;
   }
 
+  /** Those that are trusted so far, for another thread. */
+  get all(): Buffer | string[] {
+    return this.#trusted ?? this.#withoutSystem();
+  }
+
   /** The last context is kept, since parsing all CAs blocks the event loop. */
   context(client: ClientCertificate | undefined): tls.SecureContext {
     if (this.#env.SSL_CERT_FILE) this.#trusted ??= this.#withoutSystem();

@@ -138,13 +138,16 @@ export class LicenseClient implements AsyncDisposable {
     return Verifier.forServer(options, this.#keeper.settings, this.#keys);
   }
 
-  /** Ends all waits, and returns all seats but the borrowed ones. It takes 3 s at most and never throws: what is left is returned by the next start, or expires. */
+  /**
+   * Ends all waits, and returns all seats but the borrowed ones. It takes 3 s at most and never throws: what is left is
+   * returned by the next start, or expires. In a listener of the process's `exit` it blocks, so it needs no `await`.
+   */
   close(): Promise<void> {
     return (this.#closing ??= new Limit(FAREWELL_MS).run(async (limit) => {
       for (const wait of this.#waits) wait.cancel(closed());
       this.#seatUsers.returnAll();
       // A checkout that is on its way returns its own seat.
-      await Promise.all([this.#keeper.returnAll(limit), limit.wait(Promise.allSettled(this.#calls.values()))]);
+      await Promise.all([this.#keeper.returnAll(), limit.wait(Promise.allSettled(this.#calls.values()))]);
       for (const call of this.#calls.keys()) call.cancel(closed());
       this.#keeper.sender.transport.closeIdle();
     }));
@@ -157,7 +160,7 @@ export class LicenseClient implements AsyncDisposable {
   #waitFor(call: Operation<Grant>, options: CheckoutOptions): Promise<Lease> {
     const { sender, settings } = this.#keeper;
     const wait = new Wait(sender, call, options.waitMs ?? 0, settings.attemptTimeoutMs);
-    // A checkout in the grace period takes no overage that the waiting one would have declined.
+    // A replacement takes no overage that the waiting one would have declined.
     const request = checkoutCall({ ...options, allowOverage: options.allowOverage ?? false }, this.#productId);
     return this.#borrowedOr({ ...options, timeoutMs: LONGEST_TIMER_MS }, async (limit, skipped) => {
       await this.#recover(limit);

@@ -4,29 +4,28 @@ import type { Settings } from './settings.js';
 export const SLEEP_GAP_MS = 3000;
 /** So much of that gap counts as time awake. */
 const AWAKE_MS = 1000;
-const LONGEST_WAKING_MS = 120_000;
+/** No lease lapses so soon after a sleep. */
+const WAKING_MS = 120_000;
 
 /** When a lease lapses, as docs/reference/lease-life.md says. Its times are by `clock`. */
 export class Deadline {
   /** The server has refused a heartbeat since the last confirmation, which ends the grace period. */
   refused = false;
   readonly #graceMs: number;
-  readonly #wakingMs: number;
   #confirmedAt = 0;
   #ttlMs = 0;
   /** Those since the last confirmation. */
   #sleeps: { ms: number; wokeAt: number }[] = [];
 
-  constructor({ graceMs, attemptTimeoutMs }: Settings) {
+  constructor({ graceMs }: Settings) {
     this.#graceMs = graceMs;
-    this.#wakingMs = Math.max(Math.min(graceMs, LONGEST_WAKING_MS), attemptTimeoutMs);
   }
 
   get lapsesAt(): number {
     const deadline = this.#confirmedAt + this.#ttlMs + (this.refused ? 0 : this.#graceMs);
     const last = this.#sleeps.at(-1);
-    if (!last || last.wokeAt + this.#wakingMs <= deadline) return deadline;
-    return Math.min(deadline + this.#sleeps.reduce((sum, { ms }) => sum + ms, 0), last.wokeAt + this.#wakingMs);
+    if (!last || last.wokeAt + WAKING_MS <= deadline) return deadline;
+    return Math.min(deadline + this.#sleeps.reduce((sum, { ms }) => sum + ms, 0), last.wokeAt + WAKING_MS);
   }
 
   confirm(sentAt: number, ttlMs: number): void {

@@ -1,12 +1,12 @@
-import { lookup } from 'node:dns';
 import { once } from 'node:events';
 import http from 'node:http';
 import net from 'node:net';
 import tls from 'node:tls';
-import { bare, hostAndPort, isLoopbackName, portOf } from './address.js';
+import { bare, hostAndPort, portOf } from './address.js';
 import type { ClientCertificate } from './authorities.js';
 import { describe, ProxyError, systemCode } from './errors.js';
 import type { HttpProxy } from './proxy.js';
+import type { Resolver } from './resolver.js';
 import type { Settings } from './settings.js';
 
 /** OpenSSL's ways of saying that no trusted CA has signed a certificate. */
@@ -23,7 +23,10 @@ class UnknownCaError extends Error {
 
 /** The making of one connection to a node: directly or through a proxy, and with TLS under the tenant's name. */
 export class Dial {
+  /** The latest IP address that it has tried, of the node or its proxy. */
+  address: string | undefined;
   readonly #settings: Settings;
+  readonly #resolver: Resolver;
   readonly #url: URL;
   readonly #proxy: HttpProxy | undefined;
   /** The outermost layer so far. */
@@ -31,8 +34,9 @@ export class Dial {
   #atProxy = false;
   #abandoned = false;
 
-  constructor(settings: Settings, url: URL, proxy: HttpProxy | undefined) {
+  constructor(settings: Settings, resolver: Resolver, url: URL, proxy: HttpProxy | undefined) {
     this.#settings = settings;
+    this.#resolver = resolver;
     this.#url = url;
     this.#proxy = proxy;
   }
@@ -63,6 +67,11 @@ export class Dial {
     return this.#proxy && this.#atProxy && !(error instanceof ProxyError) ? new ProxyError(this.#proxy.name, 0, { cause: error }) : error;
   }
 
+  /** Has later connections try the other addresses first. */
+  avoidAddress(): void {
+    if (this.address) this.#resolver.failed(this.address, portOf(this.#proxy?.url ?? this.#url));
+  }
+
   /** Reports whether waiting will not help: the name is unknown, the certificate invalid, or the other side has no TLS. */
   isHopeless(error: unknown): boolean {
     if (error instanceof UnknownCaError || systemCode(error) === 'ENOTFOUND') return true;
@@ -74,15 +83,23 @@ export class Dial {
   async #open(): Promise<net.Socket> {
     const proxy = this.#proxy;
     const { home, clientCertificate } = this.#settings;
-    const first = proxy?.url ?? this.#url;
     this.#atProxy = true;
-    // Node's 250 ms for each address are too few for a distant server.
-    const options = { host: bare(first), port: portOf(first), lookup: lookUp, noDelay: true, autoSelectFamilyAttemptTimeout: 1000 };
-    let socket = await this.#ready(net.connect(options), 'connect');
+    let socket = await this.#ready(this.#connect(proxy?.url ?? this.#url), 'connect');
     if (proxy?.url.protocol === 'https:') socket = await this.#secure(socket, bare(proxy.url), undefined);
     if (proxy && home.protocol === 'https:') await tunnel(socket, proxy, this.#url);
     this.#atProxy = false;
     return home.protocol === 'https:' ? this.#secure(socket, bare(home), clientCertificate()) : socket;
+  }
+
+  #connect(url: URL): net.Socket {
+    const port = portOf(url);
+    this.address = undefined;
+    // Node's 250 ms for each address are too few for a distant server.
+    const options = { host: bare(url), port, noDelay: true, autoSelectFamily: true, autoSelectFamilyAttemptTimeout: 1000 };
+    return net.connect({ ...options, lookup: this.#resolver.lookup(port) }).on('connectionAttempt', (address) => {
+      this.avoidAddress(); // Node tries one after the other
+      this.address = address;
+    });
   }
 
   async #secure(inner: net.Socket, name: string, client: ClientCertificate | undefined): Promise<net.Socket> {
@@ -114,20 +131,14 @@ export class Dial {
   }
 }
 
+export function tunnelRequest(proxy: HttpProxy, url: URL): http.RequestOptions {
+  const path = hostAndPort(url);
+  return { method: 'CONNECT', path, headers: { Host: path, Connection: 'keep-alive', ...proxy.headers } };
+}
+
 /** Has a proxy connect a socket to a node. */
 async function tunnel(socket: net.Socket, proxy: HttpProxy, url: URL): Promise<void> {
-  const path = hostAndPort(url);
-  const headers = { Host: path, Connection: 'keep-alive', ...proxy.headers };
-  const request = http.request({ method: 'CONNECT', path, headers, createConnection: () => socket }).on('error', () => {});
+  const request = http.request({ ...tunnelRequest(proxy, url), createConnection: () => socket }).on('error', () => {});
   const [{ statusCode: status = 0 }] = (await once(request.end(), 'connect')) as [http.IncomingMessage];
   if (status < 200 || status > 299) throw new ProxyError(proxy.name, status);
 }
-
-const lookUp: net.LookupFunction = (host, options, callback) => {
-  if (!isLoopbackName(host)) return lookup(host, options, callback);
-  const both = [
-    { address: '127.0.0.1', family: 4 },
-    { address: '::1', family: 6 },
-  ];
-  process.nextTick(() => (options.all ? callback(null, both) : callback(null, '127.0.0.1', 4)));
-};

@@ -40,6 +40,11 @@ export class Gatherer {
     this.#off = off;
   }
 
+  /** Whether each call has a request of its own. */
+  get off(): boolean {
+    return this.#off;
+  }
+
   /** A call in the background is tried once: its scheduler repeats it, again together with others. */
   async send<T>(call: Operation<T>, limit: Limit): Promise<Answer<T>> {
     const once = limit.background;
@@ -75,8 +80,8 @@ export class Gatherer {
     progress.cause = error instanceof UnfinishedError ? error.cause : error;
     if (error instanceof RefusalError) progress.unknown = unknown || error.code === 'outcome_unknown';
     else progress.unknown = !(error instanceof UnfinishedError) || error.unknown;
-    // The refusal of a whole batch says nothing of its parts.
-    const refused = progress.cause instanceof RefusalError && !progress.cause.retryable;
+    // The refusal of a whole batch says nothing of its parts, unless it asks them to wait.
+    const refused = progress.cause instanceof RefusalError && !progress.cause.retryable && retryAfterMs(error) === 0;
     if (proxyRefusal(error) || (!refused && limit.background)) throw progress.givenUp();
     if (!refused && (error instanceof RefusalError || retryAfterMs(error) > 0)) await progress.pause(FIRST_PAUSE_MS, limit);
     return this.#sender.send(call, limit, { once: limit.background, progress });

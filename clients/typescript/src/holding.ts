@@ -1,4 +1,4 @@
-import { LeaseExpiredError, LeaseNotFoundError, LeaseReleasedError, LicenseNotActiveError } from './codes.js';
+import { LeaseExpiredError, LeaseNotFoundError, LeaseReleasedError, LicenseNotActiveError, OverageDeclinedError } from './codes.js';
 import { Deadline } from './deadline.js';
 import { describe, LeaseLapsedError, LicenseError, TokenError, UnfinishedError, type RefusalError } from './errors.js';
 import type { Keeper } from './keeper.js';
@@ -6,16 +6,18 @@ import type { Held } from './lease.js';
 import type { Accepted, ServerTime } from './root.js';
 import { FIRST_PAUSE_MS, isDefinite, proxyRefusal, retryAfterMs } from './sender.js';
 import { clock, jitter, Limit } from './time.js';
-import { attributed, heartbeatCall, renewalCall, returnCall, type Answer, type Grant, type Operation } from './wire.js';
+import { attributed, heartbeatCall, parseObject, renewalCall, returnCall, type Answer, type Grant, type Operation } from './wire.js';
 
 /** Bounds the pause after a failed heartbeat. */
 const LONGEST_PAUSE_MS = 5000;
-/** Bounds it even if the server asks for more. */
+/** Bounds it even if the server asks for more. A replacement waits as long as it is asked to. */
 const LONGEST_ASKED_MS = 15_000;
 
 /** The checkout that replaces an expired lease. Its key stays until there is a definite answer. */
 interface Renewal {
   call: Operation<Grant>;
+  /** If it is declined for new overage, a checkout follows that buys that. */
+  mayBuy: boolean;
   /** The new lease counts from then, so that holding its grant back gains nothing. */
   askedAt: number;
   /** An attempt may have been granted. */
@@ -31,12 +33,13 @@ export class Holding implements Held {
   readonly ids: string[] = [];
   /** `returning` also after a return has failed: the heartbeats do not start again. */
   state: Held['state'] = 'held';
+  /** It is to be returned as crashed, so that the next checkout continues its use. */
+  crashed: true | undefined;
   readonly loss = new AbortController();
   readonly #keeper: Keeper;
   readonly #request: Operation<Grant>;
   readonly #tenant: string | undefined;
   readonly #deadline: Deadline;
-  #undelivered: true | undefined;
   #idle = false;
   /** No heartbeat has left with the present value of `idle`. */
   #idleUnsent = false;
@@ -113,9 +116,9 @@ export class Holding implements Held {
     if (stale) this.#step?.limit.cancel(new Error('the process was suspended'));
   }
 
-  /** Returns seats that never reached the program as crashed, so that the next checkout continues their use. Never throws. */
+  /** Returns seats that never reached the program as crashed. Never throws. */
   async abandon(limit: Limit): Promise<void> {
-    this.#undelivered = true;
+    this.crashed = true;
     await this.giveBack(limit).catch(() => {});
   }
 
@@ -131,7 +134,7 @@ export class Holding implements Held {
     if (this.#renewal?.unknown && this.state === 'returning') await this.#renew(this.#renewal, limit);
     try {
       // With a renewal still open, the old lease has expired and there is no new one.
-      if (!this.#renewal || this.state === 'lost') await this.#keeper.gatherer.send(returnCall(this.grant.id, this.#undelivered), limit);
+      if (!this.#renewal || this.state === 'lost') await this.#keeper.gatherer.send(returnCall(this.grant.id, this.crashed), limit);
     } catch (error) {
       if (isGone(error)) this.#lose(error);
       throw error;
@@ -183,15 +186,21 @@ export class Holding implements Held {
 
   /** Acts on the server's word that the lease is over. */
   #ended(why: RefusalError): void {
-    if (why instanceof LeaseReleasedError || this.#keeper.settings.graceMs === 0) return this.#lose(why);
+    if (why instanceof LeaseReleasedError) this.#lose(why);
+    else this.#replace(why, true);
+  }
+
+  #replace(why: RefusalError, regain: boolean): void {
+    const call = this.#keeper.challenge(renewalCall(this.#request, this.grant, regain));
+    const mayBuy = regain && this.#keeper.settings.graceMs > 0 && parseObject(call.body)?.allow_overage !== false;
     this.#dueAt = clock.now();
     this.#lastError = why;
-    this.#renewal = { call: renewalCall(this.#request, this.grant), askedAt: this.#dueAt, unknown: false };
+    this.#renewal = { call, mayBuy, askedAt: this.#dueAt, unknown: false };
   }
 
   /** Throws if there is no definite answer. */
   async #renew(renewal: Renewal, limit: Limit): Promise<void> {
-    const call = this.#keeper.challenge(renewal.call);
+    const { call } = renewal;
     let answer, accepted;
     try {
       answer = await this.#keeper.gatherer.send(call, limit);
@@ -200,7 +209,9 @@ export class Holding implements Held {
       renewal.unknown ||= error instanceof UnfinishedError && error.unknown;
       if (!(error instanceof TokenError) && !isRefusal(error)) throw error;
       renewal.unknown = false;
-      if (this.state === 'held') this.#lose(error);
+      if (this.state !== 'held') return;
+      if (error instanceof OverageDeclinedError && renewal.mayBuy) this.#replace(error, false);
+      else this.#lose(error);
       return;
     }
     // Two returns may have asked at once.
@@ -218,7 +229,7 @@ export class Holding implements Held {
     if (limit.ended === 'canceled') return;
     const { heartbeatMs } = this.grant;
     const mostMs = Math.min(FIRST_PAUSE_MS * 2 ** this.#failures++, heartbeatMs / 2, LONGEST_PAUSE_MS);
-    const pauseMs = Math.min(retryAfterMs(error) + jitter(mostMs), LONGEST_ASKED_MS);
+    const pauseMs = Math.min(retryAfterMs(error) + jitter(mostMs), this.#renewal ? Infinity : LONGEST_ASKED_MS);
     this.#dueAt = clock.now() + (error instanceof LicenseNotActiveError ? heartbeatMs / 4 : pauseMs);
     this.#note(error);
   }
@@ -242,7 +253,7 @@ export class Holding implements Held {
 }
 
 function isRefusal(error: unknown): error is RefusalError {
-  return isDefinite(error) && error.status >= 400 && error.status <= 499;
+  return isDefinite(error) && error.status >= 400 && error.status <= 499 && error.status !== 429;
 }
 
 export function isGone(error: unknown): error is RefusalError {

@@ -1,4 +1,6 @@
 import { SLEEP_GAP_MS } from './deadline.js';
+import { enlist, leave, program } from './exit.js';
+import { sendNow } from './farewell.js';
 import { Gatherer } from './gatherer.js';
 import type { Holding } from './holding.js';
 import { LeaseFile } from './leasefile.js';
@@ -6,7 +8,7 @@ import type { Accepted } from './root.js';
 import { Sender } from './sender.js';
 import type { Settings } from './settings.js';
 import { clock, Limit } from './time.js';
-import { returnCall, type Grant, type Operation } from './wire.js';
+import { batchCall, MAX_BATCH, returnCall, type Call, type Grant, type Operation } from './wire.js';
 
 /** How long the end of a scope, a client or the program waits for a server that is away. */
 export const FAREWELL_MS = 3000;
@@ -19,32 +21,14 @@ const LEAST_TICK_MS = 10;
 /** Heartbeats are sent at so many moments of an interval: those of many leases go together, and no moment has too many. */
 const MOMENTS = 64;
 
-/** The keepers that have seats to return when the program ends. */
-const unfinished = new Set<Keeper>();
-
-/** Node emits `beforeExit` again after the work that this starts, so each keeper gets one try. */
-function beforeExit(): void {
-  for (const keeper of unfinished) {
-    leave(keeper);
-    void new Limit(FAREWELL_MS).run((limit) => keeper.returnAll(limit));
-  }
-}
-
-function enlist(keeper: Keeper): void {
-  if (unfinished.size === 0) process.on('beforeExit', beforeExit);
-  unfinished.add(keeper);
-}
-
-function leave(keeper: Keeper): void {
-  if (unfinished.delete(keeper) && unfinished.size === 0) process.off('beforeExit', beforeExit);
-}
-
 /** Keeps all leases of a client, with one timer. */
 export class Keeper {
   readonly settings: Settings;
   readonly sender: Sender;
   readonly gatherer: Gatherer;
   readonly file: LeaseFile;
+  /** `returnAll` is under way. */
+  returning = false;
   readonly #holdings = new Set<Holding>();
   readonly #byId = new Map<string, Holding>();
   /** Clients that were made at different times have different moments. */
@@ -108,10 +92,31 @@ export class Keeper {
     leave(this);
   }
 
-  /** Never throws: what cannot be returned stays in the lease file. */
-  async returnAll(limit: Limit): Promise<void> {
-    leave(this);
-    await Promise.allSettled(Array.from(this.#holdings, (holding) => holding.giveBack(limit)));
+  /** Never throws: what cannot be returned stays in the lease file. If the program is exiting, it blocks. */
+  async returnAll(): Promise<void> {
+    const holdings = [...this.#holdings];
+    if (program.crashing) for (const holding of holdings) holding.crashed = true;
+    if (program.exiting) {
+      const untried = leave(this);
+      if (untried) this.#returnNow(holdings);
+      return;
+    }
+    this.returning = true;
+    await new Limit(FAREWELL_MS).run((limit) => Promise.allSettled(holdings.map((holding) => holding.giveBack(limit))));
+    this.returning = false;
+    // What has failed gets no other try at the program's end.
+    if (![...this.#holdings].some(({ state }) => state === 'held')) leave(this);
+  }
+
+  #returnNow(holdings: Holding[]): void {
+    if (this.sender.refusedLogin) return;
+    const endsAt = performance.now() + FAREWELL_MS;
+    const send = (calls: Call<unknown>[]) => performance.now() < endsAt && sendNow(this.settings, this.sender.transport.lastWay, calls, endsAt - performance.now());
+    const calls = holdings.map(({ grant, crashed }) => returnCall(grant.id, crashed));
+    const batches = Array.from({ length: Math.ceil(calls.length / MAX_BATCH) }, (_, i) => batchCall(calls.slice(i * MAX_BATCH, (i + 1) * MAX_BATCH)));
+    // Some keys may return leases, but use no batches.
+    const done = (calls.length > 1 && !this.gatherer.off && send(batches)) || send(calls);
+    if (done) for (const holding of holdings) this.forget(holding);
   }
 
   /** Returns when to send the next heartbeat: a little early, so that leases that began together drift apart. */

@@ -18,8 +18,8 @@ export interface Held {
 }
 
 /**
- * Seats that are checked out, and kept by heartbeats until they are returned or lost. With a grace period, a lease
- * that has expired is checked out again, and this object then describes the new one.
+ * Seats that are checked out, and kept by heartbeats until they are returned or lost. A lease that has expired
+ * is checked out again, and this object then describes the new one.
  */
 export class Lease implements AsyncDisposable {
   /** Whether an earlier request with the same idempotency key made the grant. If that lease has ended, this one is lost. */
@@ -161,7 +161,7 @@ export class Lease implements AsyncDisposable {
     await new Limit(checkTimeout('timeoutMs', timeoutMs), { signal }).run((limit) => this.#holding.giveBack(limit));
   }
 
-  /** Returns the seats at the end of an `await using` scope. It takes 3 s at most and never throws. */
+  /** Returns the seats at the end of an `await using` scope. It takes 3 s at most and never throws. The language doesn't tell it of an error. */
   async [Symbol.asyncDispose](): Promise<void> {
     // After a lapse the server may still have the lease; after a refusal it has not.
     if (this.signal.aborted && !(this.signal.reason instanceof LeaseLapsedError)) return;

@@ -20,7 +20,7 @@ const checkout: Names<CheckoutOptions> = {
 const client: Names<ClientOptions> = {
   serverUrl: 1, apiKey: 1, configFile: 1, productId: 1, vendorId: 1, version: 1, rootKey: 1, graceMs: 1, endpoints: 1, caFile: 1,
   clientCert: 1, clientKey: 1, hostname: 1, application: 1, fingerprint: 1, libVersion: 1, userAgent: 1, leaseDir: 1, separate: 1,
-  timeoutMs: 1, attemptTimeoutMs: 1,
+  timeoutMs: 1, attemptTimeoutMs: 1, returnAtExit: 1,
 };
 const KNOWN = { call, trust, product, borrow, verifier, checkout, client };
 

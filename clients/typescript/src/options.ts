@@ -30,7 +30,7 @@ export interface ClientOptions {
   rootKey?: string | undefined;
   /**
    * How much longer than its TTL a lease lasts while the server is away. If this is above 0, a lease
-   * that has expired meanwhile is checked out again. Default: 0.
+   * that has expired meanwhile may be replaced with new overage. Default: 0.
    */
   graceMs?: number | undefined;
   /** URLs of single nodes, tried in turn when `serverUrl` does not answer. */
@@ -62,6 +62,8 @@ export interface ClientOptions {
   timeoutMs?: number | undefined;
   /** Bounds one attempt. Default: 7,000, which is above the server's own limit. */
   attemptTimeoutMs?: number | undefined;
+  /** With `false`, heartbeats go on while the program shuts down, and it must close the client itself. Default: `true`. */
+  returnAtExit?: boolean | undefined;
 }
 
 export interface CallOptions {

@@ -44,6 +44,7 @@ export interface Settings {
   graceMs: number;
   timeoutMs: number;
   attemptTimeoutMs: number;
+  returnAtExit: boolean;
 }
 
 export function readSettings(options: ClientOptions, env: NodeJS.ProcessEnv = process.env): Settings {
@@ -97,6 +98,7 @@ export function readSettings(options: ClientOptions, env: NodeJS.ProcessEnv = pr
     graceMs,
     timeoutMs: checkTimeout('timeoutMs', options.timeoutMs ?? 30_000),
     attemptTimeoutMs: checkTimeout('attemptTimeoutMs', options.attemptTimeoutMs ?? 7000),
+    returnAtExit: options.returnAtExit ?? true,
   };
 }
 

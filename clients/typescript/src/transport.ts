@@ -5,6 +5,7 @@ import { bare } from './address.js';
 import { Dial } from './dial.js';
 import { describe } from './errors.js';
 import type { HttpProxy } from './proxy.js';
+import { Resolver } from './resolver.js';
 import type { Target } from './router.js';
 import type { Settings } from './settings.js';
 import type { Limit } from './time.js';
@@ -40,10 +41,20 @@ export interface Attempt {
   hopeless?: boolean;
 }
 
+/** A node, and the IP address at which it or its proxy has answered. */
+export interface Way {
+  url: URL;
+  address: string | undefined;
+}
+
 /** Exchanges single requests with the nodes, all under the tenant's name. */
 export class Transport {
+  /** That of the latest reply: a new object for each. */
+  lastWay: Way | undefined;
   readonly #settings: Settings;
   readonly #agent: http.Agent;
+  readonly #resolver = new Resolver();
+  readonly #dials = new WeakMap<net.Socket, Dial>();
   readonly #queue = new Set<() => void>();
   readonly #silentUntil = new WeakMap<URL, number>();
   #running = 0;
@@ -73,7 +84,7 @@ export class Transport {
     }
   }
 
-  /** Closes the idle connections, which rarely survive the machine's sleep. */
+  /** Closes the idle connections, which a NAT or the machine's sleep ends all together. */
   closeIdle(): void {
     for (const socket of Object.values(this.#agent.freeSockets).flat()) socket?.destroy();
   }
@@ -96,8 +107,12 @@ export class Transport {
 
   async #exchange(call: Call<unknown>, attempt: Attempt, limit: Limit): Promise<Reply> {
     const { url } = attempt.target;
-    const dial = new Dial(this.#settings, url, attempt.proxy);
-    const request = this.#request(call, attempt, dial);
+    const dial = new Dial(this.#settings, this.#resolver, url, attempt.proxy);
+    const options = { ...requestOf(this.#settings, call, attempt.proxy, attempt.apiKey), agent: this.#agent, host: bare(url), port: url.port, dial };
+    const request = (url.protocol === 'https:' ? https : http).request(options);
+    // The dial that has made the request's connection, and the last reply before it was sent.
+    let maker = dial;
+    let before: Way | undefined;
     const way = attempt.proxy ? ` through the proxy ${attempt.proxy.name}` : '';
     const undo: (() => void)[] = [];
     const after = (ms: number, act: () => void) => {
@@ -105,7 +120,7 @@ export class Transport {
       undo.push(() => clearTimeout(timer));
     };
     try {
-      return await new Promise<Reply>((resolve, reject) => {
+      const reply = await new Promise<Reply>((resolve, reject) => {
         undo.push(limit.watch(() => reject(limit.reason)));
         after(attempt.timeoutMs, () => reject(new Error(`no answer from ${url.host}${way} within ${attempt.timeoutMs} ms`)));
         after(CONNECT_MS, () => {
@@ -116,13 +131,20 @@ export class Transport {
         request.on('error', reject);
         request.on('socket', (socket) => {
           attempt.sent = true;
+          before = this.lastWay;
+          maker = this.#dials.get(socket) ?? dial;
+          this.#dials.set(socket, maker);
           socket.unref();
         });
         request.on('response', (response) => read(response).then(resolve, reject));
         // With a string, Node would encode the headers a second time.
         request.end(call.body === undefined ? undefined : Buffer.from(call.body));
       });
+      this.lastWay = { url, address: maker.address };
+      return reply;
     } catch (error) {
+      if (limit.ended !== 'canceled') maker.avoidAddress();
+      if (attempt.sent && this.lastWay === before) this.closeIdle();
       attempt.hopeless = dial.isHopeless(error);
       request.destroy();
       throw dial.abandon(error);
@@ -130,24 +152,16 @@ export class Transport {
       for (const step of undo) step();
     }
   }
+}
 
-  #request(call: Call<unknown>, { target: { url }, proxy, apiKey }: Attempt, dial: Dial): http.ClientRequest {
-    // Without TLS there is no tunnel: the proxy gets the request itself.
-    const relay = url.protocol === 'http:' ? proxy : undefined;
-    const headers: Record<string, string> = { ...this.#settings.headers, ...relay?.headers, Authorization: `Bearer ${apiKey}` };
-    if (call.body !== undefined) headers['Content-Type'] = 'application/json';
-    if (call.idempotencyKey) headers['Idempotency-Key'] = headerValue('idempotencyKey', call.idempotencyKey);
-    const options: http.RequestOptions & { dial: Dial } = {
-      agent: this.#agent,
-      method: call.method ?? (call.body === undefined ? 'GET' : 'POST'),
-      host: bare(url),
-      port: url.port,
-      path: relay ? this.#settings.home.origin + call.path : call.path,
-      headers,
-      dial,
-    };
-    return (url.protocol === 'https:' ? https : http).request(options);
-  }
+/** Returns what a request says, whichever node gets it. */
+export function requestOf({ home, headers: common }: Settings, call: Call<unknown>, proxy: HttpProxy | undefined, apiKey: string): http.RequestOptions {
+  // Without TLS there is no tunnel: the proxy gets the request itself.
+  const relay = home.protocol === 'http:' ? proxy : undefined;
+  const headers: Record<string, string> = { ...common, ...relay?.headers, Authorization: `Bearer ${apiKey}` };
+  if (call.body !== undefined) headers['Content-Type'] = 'application/json';
+  if (call.idempotencyKey) headers['Idempotency-Key'] = headerValue('idempotencyKey', call.idempotencyKey);
+  return { method: call.method ?? (call.body === undefined ? 'GET' : 'POST'), path: relay ? home.origin + call.path : call.path, headers };
 }
 
 /** The agent calls this with the options of a request for which it has no idle connection. */

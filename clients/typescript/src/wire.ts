@@ -209,10 +209,10 @@ export function leaveCall(ticket: Ticket): Call<true> {
   return { path: `/api/v1/queue/${ticket.id}`, method: 'DELETE', parse: () => true };
 }
 
-/** Returns the checkout that replaces an expired lease: of the product that is in use. */
-export function renewalCall(request: Operation<Grant>, { id, productId }: Pick<Grant, 'id' | 'productId'>): Operation<Grant> {
+/** Returns the checkout that replaces an expired lease: of the product that is in use. With `regain` it adds no use. */
+export function renewalCall(request: Operation<Grant>, { id, productId }: Pick<Grant, 'id' | 'productId'>, regain: boolean): Operation<Grant> {
   const ttl = number(parseObject(request.body)?.ttl_seconds) || DEFAULT_TTL_SECONDS;
-  const body = productId ? amended(request.body, { product_id: productId, fallbacks: undefined }) : request.body;
+  const body = amended(request.body, { ...(productId && { product_id: productId, fallbacks: undefined }), regain: regain || undefined });
   return { ...request, body, idempotencyKey: `replaces:${id}:${ttl}:${randomUUID()}` };
 }
 

@@ -52,7 +52,7 @@ test('a heartbeat updates the further leases, a replacement asks for them, and a
   const beat = heartbeatCall('lease-1', false, false).parse(reply);
   assert.ok(beat);
   assert.deepEqual(attributesOf(attributed(checkGrant([cores]).grant, beat.attributes)), [{}, { gpu: 'yes' }]);
-  assert.deepEqual(JSON.parse(renewalCall(call, { id: 'lease-1', productId: 'p' }).body).with, [{ product_id: 'hpc', count: 8 }]);
+  assert.deepEqual(JSON.parse(renewalCall(call, { id: 'lease-1', productId: 'p' }, true).body).with, [{ product_id: 'hpc', count: 8 }]);
   assert.equal(refusalOf(409, { code: 'license_unavailable', product_id: 'hpc' }, 0).productId, 'hpc');
 });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { inspect } from 'node:util';
-import { ConfigError, LeaseExpiredError, UnfinishedError } from '../src/index.js';
+import { ConfigError, UnfinishedError } from '../src/index.js';
 import { clock } from '../src/time.js';
 import { leap, never, Server, until } from './server.js';
 
@@ -29,17 +29,15 @@ test('a heartbeat follows a short sleep, and saves a lease that the server still
   assert.equal(lease.signal.aborted, false);
 });
 
-test('a lease that expired during sleep is lost without a grace period, and checked out again with one', async (t) => {
+test('a lease that expired during sleep is checked out again', async (t) => {
   const server = await Server.start(t);
-  const strict = await server.client().checkout({ user });
-  const client = server.client({ graceMs: 1000 });
-  const lenient = await client.checkout({ user });
+  const client = server.client();
+  const lease = await client.checkout({ user });
   server.live.clear();
   leap(HOUR);
-  await until(() => strict.signal.aborted && lenient.id === 'lease-3');
-  assert.ok(strict.signal.reason instanceof LeaseExpiredError);
-  assert.equal(lenient.signal.aborted, false);
-  await client.returnLicense('lease-2');
+  await until(() => lease.id === 'lease-2');
+  assert.equal(lease.signal.aborted, false);
+  await client.returnLicense('lease-1');
   assert.equal(server.live.size, 0, 'the first ID still names the lease');
 });
 
@@ -56,7 +54,22 @@ test('a return that races with the new checkout returns the new seat', async (t)
   assert.equal(new Set(server.all('checkout').map((seen) => seen.idempotency_key)).size, 2);
 });
 
-test('with a root key, each try at a replacement has its own nonce', async (t) => {
+test('a return that races with a declined replacement buys no overage', async (t) => {
+  const server = await Server.start(t);
+  const lease = await server.client({ graceMs: HOUR }).checkout({ user });
+  server.live.clear();
+  server.before = (op) => (op === 'checkout' ? { status: 409, code: 'overage_declined' } : undefined);
+  server.after = (op) => (op === 'checkout' ? never : undefined);
+  leap(HOUR);
+  await until(() => server.paths.length === 3);
+  const key = server.headers['idempotency-key'];
+  server.after = () => undefined;
+  await lease.return();
+  assert.deepEqual(server.paths, ['checkout', 'heartbeat', 'checkout', 'checkout']);
+  assert.equal(server.headers['idempotency-key'], key);
+});
+
+test('with a root key, the tries at a replacement have one key and one nonce', async (t) => {
   const server = await Server.start(t);
   const lease = await server.client({ graceMs: HOUR, rootKey: server.signer.published.x, vendorId: 'v' }).checkout({ user });
   server.live.clear();
@@ -64,7 +77,7 @@ test('with a root key, each try at a replacement has its own nonce', async (t) =
   leap(HOUR);
   await until(() => lease.id === 'lease-2');
   const distinct = (member: string) => new Set(server.all('checkout').map((seen) => seen[member])).size;
-  assert.deepEqual([distinct('idempotency_key'), distinct('nonce')], [2, 3]);
+  assert.deepEqual([distinct('idempotency_key'), distinct('nonce')], [2, 2]);
 });
 
 test('a grant that is replayed to the same client is kept once', async (t) => {

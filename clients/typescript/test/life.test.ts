@@ -86,7 +86,7 @@ function story(name: string, grace: number, play: (laptop: Laptop, lease: Lease)
 }
 
 for (const how of ['suspended', 'stopped']) {
-  story(`${how} for a night, a lease waits for the network, for two minutes`, HOUR, async (laptop, lease) => {
+  story(`${how} for a night, a lease waits for the network, for two minutes`, 0, async (laptop, lease) => {
     for (const [seconds, id] of [[12, 'lease-2'], [100, 'lease-3']] as const) {
       laptop.online = false;
       laptop.pass(NIGHT, how);
@@ -124,7 +124,7 @@ story('a heartbeat that is answered after a sleep confirms from when it was sent
   await laptop.run(101);
   laptop.pass(NIGHT, 'suspended');
   for (const answer of laptop.held) answer();
-  await laptop.lapses(lease, 6);
+  await laptop.lapses(lease, 119);
 });
 
 story('so does a checkout', HOUR, async (laptop) => {
@@ -154,6 +154,19 @@ story('an ended license is asked for four times in an interval, and has no grace
   assert.equal(laptop.requests, 4);
   await laptop.lapses(lease, 97);
   assert.equal(lease.refusal?.name, 'LicenseNotActiveError');
+});
+
+story('a replacement waits as long as it is asked to, and a rate limit is no refusal', 0, async (laptop, lease) => {
+  laptop.problem = { status: 410, code: 'lease_expired' };
+  laptop.held = [];
+  await laptop.run(101);
+  laptop.problem = { status: 429, code: 'rate_limited' };
+  laptop.requests = 0;
+  for (const answer of laptop.held.splice(0)) answer();
+  laptop.held = undefined;
+  await laptop.run(150);
+  assert.deepEqual([laptop.requests, lease.refusal], [1, undefined]);
+  await laptop.lapses(lease, 47, 51);
 });
 
 story("a server's fault is no refusal, and is tried every 15 seconds whatever it asks", HOUR, async (laptop, lease) => {

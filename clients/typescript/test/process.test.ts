@@ -3,8 +3,10 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readFileSync, realpathSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { text as readAll } from 'node:stream/consumers';
 import { test, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import type { ClientOptions } from '../src/index.js';
 import { LeaseFile, noted } from '../src/leasefile.js';
 import { readSettings } from '../src/settings.js';
 import { folder, never, Server } from './server.js';
@@ -13,8 +15,8 @@ const library = fileURLToPath(new URL('../src/index.js', import.meta.url));
 const user = 'alice';
 
 /** Starts a CommonJS program that checks a seat out, prints its application's file, and goes on until its input ends. */
-async function start(t: TestContext, server: Server, leaseDir: string, last = '') {
-  const options = { serverUrl: server.url, apiKey: 'clsk_test', productId: 'p', leaseDir };
+async function start(t: TestContext, server: Server, leaseDir: string, last = '', more: ClientOptions = {}) {
+  const options = { serverUrl: server.url, apiKey: 'clsk_test', productId: 'p', leaseDir, ...more };
   const script = path.join(folder(t), 'app.js');
   const source = `
     const client = new (require(${JSON.stringify(library)}).LicenseClient)(${JSON.stringify(options)});
@@ -24,20 +26,60 @@ async function start(t: TestContext, server: Server, leaseDir: string, last = ''
     });`;
   writeFileSync(script, source);
   symlinkSync(script, `${script}-link.js`);
-  const child = spawn(process.execPath, [`${script}-link`], { stdio: ['pipe', 'pipe', 'inherit'] });
+  const child = spawn(process.execPath, [`${script}-link`]);
   t.after(() => child.kill('SIGKILL'));
   const exit = once(child, 'exit');
   assert.equal(String(await once(child.stdout, 'data')).trim(), realpathSync(script));
-  return { child, exit };
+  return { child, exit, errors: readAll(child.stderr) };
 }
 
-test('the end of a program returns its seats and leaves no file', async (t) => {
+const bug = "throw new Error('bug')";
+const own = { returnAtExit: false };
+const ends: { last: string; status: number; crashed?: true; reported?: true; options?: ClientOptions }[] = [
+  { last: '', status: 0 },
+  { last: 'process.exit(1)', status: 1 },
+  { last: bug, status: 1, crashed: true, reported: true },
+  { last: "Promise.reject(new Error('bug'))", status: 1, crashed: true, reported: true },
+  { last: `process.on('uncaughtException', () => setImmediate(process.exit, 4)); ${bug}`, status: 4 },
+  { last: `process.on('uncaughtException', () => process.exit(4)); ${bug}`, status: 4, crashed: true },
+  { last: 'client.close(); process.exit()', status: 0, options: own },
+  { last: `process.on('exit', () => client.close()); ${bug}`, status: 1, crashed: true, reported: true, options: own },
+  { last: `process.on('uncaughtException', () => client.close()); ${bug}`, status: 0, crashed: true, options: own },
+];
+
+for (const { last, status, crashed, reported, options } of ends) {
+  test(`a program that ends with {${last}} returns its seats${crashed ? ' as crashed' : ''}, and leaves no file`, async (t) => {
+    const server = await Server.start(t);
+    const dir = folder(t);
+    const { child, exit, errors } = await start(t, server, dir, last, options);
+    child.stdin.end();
+    assert.deepEqual(await exit, [status, null]);
+    assert.match(await errors, reported ? /^\S+app\.js:\d+\n.*\n *\^\n\nError: bug\n/ : /^$/);
+    assert.deepEqual(server.all('return').map((seen) => seen.crashed), [crashed]);
+    assert.deepEqual([server.live.size, readdirSync(dir)], [0, []]);
+  });
+}
+
+test('an exit returns several seats in a batch, or one by one if that is refused', async (t) => {
+  for (const refused of [false, true]) {
+    const server = await Server.start(t);
+    server.before = (op) => (refused && op === 'batch' ? { status: 403, code: 'missing_scope' } : undefined);
+    const { child, exit } = await start(t, server, folder(t), "client.checkout({ user: 'more' }).then(() => process.exit())");
+    child.stdin.end();
+    await exit;
+    assert.deepEqual([...new Set(server.paths.slice(2))], refused ? ['batch', 'return'] : ['batch']);
+    assert.equal(server.live.size, 0);
+  }
+});
+
+test('an exit gives up on a server that hangs, and keeps the file for the next start', async (t) => {
   const server = await Server.start(t);
   const dir = folder(t);
-  const { child, exit } = await start(t, server, dir);
+  const { child, exit } = await start(t, server, dir, 'process.exit(3)');
+  server.after = () => never;
   child.stdin.end();
-  assert.deepEqual(await exit, [0, null]);
-  assert.deepEqual([server.live.size, readdirSync(dir)], [0, []]);
+  assert.deepEqual(await exit, [3, null]);
+  assert.ok(readdirSync(dir).some((name) => name.endsWith('.nodejs')));
 });
 
 test('a heartbeat that hangs does not keep a program alive, and the next start returns what it could not', async (t) => {
@@ -54,10 +96,10 @@ test('a heartbeat that hangs does not keep a program alive, and the next start r
   assert.deepEqual([...server.live], ['lease-2']);
 });
 
-test('a stopped process keeps its seats and one that has exited loses them, in a folder too long for a socket', async (t) => {
+test('a stopped process keeps its seats and one that has died loses them, in a folder too long for a socket', async (t) => {
   const server = await Server.start(t);
   const leaseDir = path.join(folder(t), 'long'.repeat(40));
-  const { child, exit } = await start(t, server, leaseDir, 'process.exit()');
+  const { child, exit } = await start(t, server, leaseDir, 'process.kill(process.pid, 9)');
   child.kill('SIGSTOP');
   await (await server.client({ leaseDir }).checkout({ user })).return();
   assert.deepEqual([...server.live], ['lease-1']);

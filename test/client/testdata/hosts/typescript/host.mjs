@@ -45,9 +45,9 @@ assert.deepEqual(changes(), []);
 const client = new LicenseClient(options);
 await client.checkout({ user: 'ann' });
 await rootKey();
-assert.deepEqual(changes(), ['listeners of beforeExit']); // it returns the seats
+assert.deepEqual(changes().sort(), ['beforeExit', 'exit', 'uncaughtExceptionMonitor'].map((name) => `listeners of ${name}`)); // they return the seats
 await client.close();
 assert.deepEqual(changes(), []);
 
-const lease = await new LicenseClient(options).checkout({ user: 'bob' }); // left to that listener
+const lease = await new LicenseClient(options).checkout({ user: 'bob' }); // left to those listeners
 console.log('Unchanged after', lease.id);
