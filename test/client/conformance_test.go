@@ -15,6 +15,7 @@ import (
 	"maps"
 	"net/http"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -96,6 +97,9 @@ type scenario struct {
 func TestConformance(t *testing.T) {
 	scenarios := readScenarios(t)
 	requireAllCases(t, scenarios)
+	if signal.Ignored(os.Interrupt) { // as in a script's background job, and the drivers would inherit that
+		signal.Notify(make(chan os.Signal, 1), os.Interrupt)
+	}
 	// The proxies make the faults: a busy machine must not add elections to them.
 	shared := startServers(t, func(int) []string { return []string{"--insecure", "--election-timeout", "2s"} })
 	vendorKey := shared.vendorKey()
