@@ -5,8 +5,8 @@ set(system_libraries winhttp bcrypt ncrypt crypt32 ws2_32 advapi32)
 
 # Two units, so that the macros of windows.h stay out of the rest.
 get_target_property(portable cloudlicenses_objects SOURCES)
-set(own src/windows/certificates.cpp src/windows/crypto.cpp src/windows/file.cpp src/windows/proxy.cpp
-  src/windows/system.cpp src/windows/transfer.cpp src/windows/transport.cpp)
+set(own src/windows/certificates.cpp src/windows/crypto.cpp src/windows/file.cpp src/windows/names.cpp
+  src/windows/proxy.cpp src/windows/system.cpp src/windows/transfer.cpp src/windows/transport.cpp)
 set_source_files_properties(${portable} PROPERTIES UNITY_GROUP portable)
 set_source_files_properties(${own} PROPERTIES UNITY_GROUP windows)
 set_target_properties(cloudlicenses_objects PROPERTIES UNITY_BUILD_MODE GROUP)

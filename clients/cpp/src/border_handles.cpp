@@ -72,9 +72,21 @@ void cloudlicenses_client_close(cloudlicenses_client *client) {
     }
 }
 
-// In the child of a fork, handles are left as they are: what they point to may be in mid-change.
-void cloudlicenses_shutdown() { quietly(Client::at_exit); }
+void cloudlicenses_client_set_crashed(cloudlicenses_client *client) {
+    if (client != nullptr) {
+        quietly([client] { client->client->set_crashed(); });
+    }
+}
 
+void cloudlicenses_shutdown() {
+    quietly([] { Client::end_all(Client::End::shutdown); });
+}
+
+void cloudlicenses_before_exit(int crashed) {
+    quietly([crashed] { Client::end_all(crashed != 0 ? Client::End::crash : Client::End::exit); });
+}
+
+// In the child of a fork, handles are left as they are: what they point to may be in mid-change.
 void cloudlicenses_client_free(cloudlicenses_client *client) {
     if (client != nullptr && !client->client->inherited()) {
         cloudlicenses_client_close(client);
@@ -219,7 +231,7 @@ cloudlicenses_error *cloudlicenses_lease_set_idle(cloudlicenses_lease *lease, in
 
 void cloudlicenses_lease_set_undelivered(cloudlicenses_lease *lease) {
     if (lease != nullptr) {
-        quietly([lease] { lease->client->set_undelivered(lease->lease); });
+        quietly([lease] { lease->client->set_crashed(lease->lease); });
     }
 }
 

@@ -236,6 +236,10 @@ void cloudlicenses_options_set_separate(cloudlicenses_options *options, int sepa
     set_plain(options, &Wishes::separate, separate != 0);
 }
 
+void cloudlicenses_options_set_return_at_exit(cloudlicenses_options *options, int returns) {
+    set_plain(options, &Wishes::return_at_exit, returns != 0);
+}
+
 cloudlicenses_request *cloudlicenses_request_new(const char *user) {
     auto *request = new (std::nothrow) cloudlicenses_request;
     set_text(request, &Checkout::user, "user", user);

@@ -291,11 +291,15 @@ Caller::Verdict Caller::judge(const Target &to, const Response &response) {
 }
 
 // Ends a call after a failed attempt, or plans the next one.
-void Caller::go_on(const CallPtr &call, const Verdict &verdict, double chance) {
+void Caller::go_on(const CallPtr &call, Verdict verdict, double chance) {
     if (call->ended) {
         return;
     }
-    const Failure &failure = verdict.failure;
+    Failure &failure = verdict.failure;
+    if (call->persists && (failure.status == 429 || failure.status / 100 == 5)) {
+        failure.retryable = true;
+        verdict.final = false;
+    }
     const Duration left = call->deadline - timers_.now();
     call->flying = false;
     call->unknown = call->unknown || (verdict.unknown && call->op != Op::keys);
@@ -303,6 +307,7 @@ void Caller::go_on(const CallPtr &call, const Verdict &verdict, double chance) {
         call->trouble = failure.message; // otherwise the deadline cut it short, which says less
     }
     const Duration after = verdict.at_once ? 0ms : failure.retry_after;
+    call->not_before = timers_.now() + after;
     if (verdict.final || (after > 0ms && after >= left)) {
         const bool definite = verdict.final && !failure.code.empty();
         if (failure.refused() && (definite || !call->unknown)) {
@@ -331,6 +336,7 @@ void Caller::give_up(const CallPtr &call, const std::string &cause, int proxy_re
     failure.unknown = call->unknown || (call->flying && call->op != Op::keys);
     failure.idempotency_key = call->key;
     failure.proxy_refusal = proxy_refusal;
+    failure.retry_after = call->persists ? std::max(0ms, call->not_before - timers_.now()) : 0ms;
     failure.message += std::string(failure.unknown ? "outcome unknown" : "not done") + " after " +
                        std::to_string(call->attempts) +
                        (call->attempts == 1 ? " attempt" : " attempts");

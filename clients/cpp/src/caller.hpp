@@ -22,7 +22,8 @@ struct Call {
     std::string ticket_id; // of the queue that it leaves
     Duration hold{0};      // how long the server may keep a waiting checkout unanswered
     Time deadline{0};
-    bool unknown = false; // an attempt may have had an effect that we were not told of
+    bool unknown = false;  // an attempt may have had an effect that we were not told of
+    bool persists = false; // through every 429 and 5xx, whatever its body says
     std::function<void(const Outcome &)> done;
 
     // The rest is the Caller's.
@@ -33,6 +34,7 @@ struct Call {
     bool ended = false;
     Duration pause = 50ms; // doubles; a new leader is usually elected within a second
     std::string trouble;   // of the last attempt
+    Time not_before{0};    // by the last attempt's Retry-After
     Timers::Id expiry, retry;
 };
 using CallPtr = std::shared_ptr<Call>;
@@ -92,7 +94,7 @@ private:
     bool settle(const Trip &trip, const Response &response, double chance);
     Verdict judge(const Target &to, const Response &response);
     bool has_newer_key(const Trip &trip);
-    void go_on(const CallPtr &call, const Verdict &verdict, double chance);
+    void go_on(const CallPtr &call, Verdict verdict, double chance);
     void give_up(const CallPtr &call, const std::string &cause, int proxy_refusal = 0);
     void finish(const CallPtr &call, const Outcome &outcome);
 

@@ -30,14 +30,15 @@ Client::Registry &Client::registry() {
         start_crypto();
         start_http();
         auto made = std::make_unique<Registry>();
-        install_hooks({at_exit, [] { registry().mutex.lock(); }, [] { registry().mutex.unlock(); },
-                       after_fork_in_child});
+        install_hooks({[] { end_all(End::exit); }, [] { registry().mutex.lock(); },
+                       [] { registry().mutex.unlock(); }, after_fork_in_child});
+        before_crypto_ends([] { end_all(End::shutdown); });
         return made.release();
     }();
     return *all;
 }
 
-void Client::at_exit() noexcept try {
+void Client::end_all(End end) noexcept try {
     if (!may_wait()) { // the next start returns the seats
         return;
     }
@@ -47,10 +48,17 @@ void Client::at_exit() noexcept try {
         registry().exiting = true;
         open = registry().open;
     }
+    std::vector<std::shared_ptr<Client>> closing;
     for (const auto &client : open) { // all at once, so that their waits do not add up
-        client->begin_closing();
+        if (end == End::crash) {
+            client->set_crashed();
+        }
+        if (end == End::shutdown || client->settings_.return_at_exit) {
+            client->begin_closing();
+            closing.push_back(client);
+        }
     }
-    for (const auto &client : open) {
+    for (const auto &client : closing) {
         client->close();
     }
 } catch (const std::exception &) { // the lease files remain
@@ -66,6 +74,9 @@ void Client::after_fork_in_child() {
 
 std::shared_ptr<Client> Client::open(const Wishes &wishes) {
     require_waiting();
+    if (!wishes.return_at_exit) {
+        keep_crypto_at_exit();
+    }
     Registry &all = registry();
     const auto check = [&all] {
         if (all.exiting) {

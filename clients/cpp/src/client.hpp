@@ -37,8 +37,10 @@ public:
     // The client lives at least until it is closed, or the program ends.
     static std::shared_ptr<Client> open(const Wishes &wishes);
     explicit Client(const Wishes &wishes);
-    // Closes all clients, and refuses new ones.
-    static void at_exit() noexcept;
+    // Only a shutdown also closes the clients that have turned return_at_exit off.
+    enum class End { exit, crash, shutdown };
+    // Closes the clients, and refuses new ones.
+    static void end_all(End end) noexcept;
 
     const Settings &settings() const { return settings_; }
     // Its threads are gone, and a lock may be held forever: see process_life.
@@ -49,7 +51,9 @@ public:
 
     LeasePtr checkout(const Checkout &request, const Watch &watch);
     void set_idle(const LeasePtr &lease, bool idle);
-    void set_undelivered(const LeasePtr &lease);
+    // These say how one lease will be returned, or all.
+    void set_crashed(const LeasePtr &lease);
+    void set_crashed();
     void give_back(const LeasePtr &lease);
     void give_back(const std::string &lease_id);
     // Ends the application's use of a lease: its callback, and its seats.

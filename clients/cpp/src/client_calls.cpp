@@ -191,9 +191,16 @@ void Client::end_leftovers(Lock &lock) {
     }
 }
 
-void Client::set_undelivered(const LeasePtr &lease) {
+void Client::set_crashed(const LeasePtr &lease) {
     const Lock held = lock();
-    lease->undelivered = true;
+    lease->crashed = true;
+}
+
+void Client::set_crashed() {
+    if (!inherited()) {
+        const Lock held = lock();
+        keeper_.set_crashed();
+    }
 }
 
 void Client::give_back(const LeasePtr &lease) {

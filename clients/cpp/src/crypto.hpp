@@ -22,6 +22,11 @@ private:
 
 // Sets libcrypto up, and so registers its exit handler, before the library registers its own.
 void start_crypto();
+// Leaves that handler out, so that heartbeats can go on in the program's own. This has no effect once
+// anybody has set libcrypto up.
+void keep_crypto_at_exit();
+// Has a function called before libcrypto is torn down.
+void before_crypto_ends(void (*stop)());
 // Both are the 32 raw bytes.
 std::string sha256(std::string_view bytes);
 std::optional<std::string> sha256(const File &file);

@@ -11,7 +11,7 @@ namespace {
 // A longer gap between two looks at a clock is taken for sleep.
 constexpr Duration longest_gap = 3s;
 // For the network to come up after sleep.
-constexpr Duration longest_waking = 2min;
+constexpr Duration waking = 2min;
 // After a heartbeat that failed for a cause that time may not mend, such as a key's restrictions.
 constexpr Duration longest_beat_pause = 15s;
 // Heartbeats are sent at so many moments of an interval, so that those of many leases go together.
@@ -34,10 +34,10 @@ std::string beat_members(const Lease &lease) {
 }
 
 // The key follows from the last one, so checkouts that shared a lease share its replacement too.
-void begin_renewal(Lease &lease) {
+void begin_renewal(Lease &lease, bool regains) {
     lease.key = "replaces:" + lease.grant.lease_id + ':' +
                 std::to_string(lease.request.asked_ttl_seconds()) + ':' + hex(sha256(lease.key));
-    lease.renewal = Lease::Renewal{false};
+    lease.renewal = Lease::Renewal{regains, false};
 }
 
 } // namespace
@@ -92,7 +92,7 @@ LeasePtr Keeper::checkout(Checkout request, Done done, Wait::Told told) {
         }
         take(lease, got);
         if (closed_) {
-            lease->undelivered = true;
+            lease->crashed = true;
             give_back(lease, nullptr);
         }
         done(closed_ ? std::optional(is_closed()) : std::nullopt);
@@ -105,7 +105,7 @@ LeasePtr Keeper::checkout(Checkout request, Done done, Wait::Told told) {
     }
     const auto too_late = [this, lease](const Outcome &got) {
         take(lease, got);
-        lease->undelivered = true;
+        lease->crashed = true;
         give_back(lease, nullptr);
     };
     const auto wait = std::make_shared<Wait>(settings_, timers_, caller_, std::move(call),
@@ -208,8 +208,6 @@ void Keeper::count_sleep(Lease &lease) const {
 Time Keeper::lapses_at(const Lease &lease) const {
     const Time deadline =
         lease.confirmed_at + lease.grant.ttl + (lease.refused ? 0ms : settings_.grace);
-    const Duration waking =
-        std::max(std::min(settings_.grace, longest_waking), settings_.attempt_timeout);
     return std::min(deadline + lease.asleep, std::max(deadline, last_sleep_.ended_at + waking));
 }
 
@@ -230,14 +228,17 @@ void Keeper::send(const LeasePtr &lease, Op op, Time deadline) {
     call.deadline = deadline;
     lease->nonce = root_.nonce();
     if (op == Op::checkout) {
-        call.members = checkout_members(lease->request) + nonce_member(lease->nonce);
+        call.members = checkout_members(lease->request) +
+                       (lease->renewal->regains ? ",\"regain\":true" : "") + nonce_member(lease->nonce);
         call.key = lease->key;
+        call.persists = true;
         call.unknown = lease->renewal->unknown;
     } else if (op == Op::heartbeat) {
         call.members = beat_members(*lease);
         lease->idle_unsent = false;
     } else {
-        call.members = lease_members(lease->grant.lease_id, lease->undelivered ? "crashed" : nullptr);
+        const bool crashed = lease->crashed || crashed_;
+        call.members = lease_members(lease->grant.lease_id, crashed ? "crashed" : nullptr);
     }
     call.done = [this, lease, op, asked_at = timers_.now()](Outcome outcome) {
         lease->call = nullptr;
@@ -299,11 +300,11 @@ void Keeper::beaten(const LeasePtr &lease, const Outcome &outcome) {
         plan_beat(lease, outcome.sent_at);
     } else if (!failure->gone()) {
         plan_retry(lease, *failure);
-    } else if (settings_.grace == 0ms || failure->is(CLOUDLICENSES_LEASE_RELEASED)) {
+    } else if (failure->is(CLOUDLICENSES_LEASE_RELEASED)) {
         lose(lease, *failure);
     } else {
         notes_.remove(lease->grant.lease_id);
-        begin_renewal(*lease);
+        begin_renewal(*lease, true);
         beat(lease);
     }
 }
@@ -329,13 +330,18 @@ void Keeper::renewed(const LeasePtr &lease, Outcome outcome) {
     }
     const Failure failure = outcome.failure.value_or(ended_before(outcome.grant));
     lease->renewal->unknown = failure.unknown;
+    const bool may_buy =
+        lease->renewal->regains && settings_.grace > 0ms && lease->request.allow_overage == true;
     if (!held) {
         returned(lease, failure.unknown ? std::optional(failure) : std::nullopt);
     } else if (!outcome.failure && failure.is(CLOUDLICENSES_LEASE_EXPIRED)) {
         // The seat was granted unnoticed and has expired as well, so this key is used up. Nobody
         // has signed that seat's ID, so the next key does not name it.
-        begin_renewal(*lease);
+        begin_renewal(*lease, true);
         plan_retry(lease, failure);
+    } else if (may_buy && failure.is(CLOUDLICENSES_OVERAGE_DECLINED)) {
+        begin_renewal(*lease, false);
+        beat(lease);
     } else if (failure.is_final_refusal()) {
         lose(lease, failure);
     } else {

@@ -31,10 +31,10 @@ struct Lease {
     std::optional<Failure> loss;
     std::optional<Failure> refusal; // the first since it was confirmed
     std::string borrowed_skipped;
-    bool undelivered = false; // to the program, so it is returned as crashed and its use goes on
+    bool crashed = false; // is how it is returned, so that its use goes on
 
     // The rest is the Keeper's.
-    Checkout request; // as it is made again in the grace period
+    Checkout request; // as it is made again after an expiry
     std::string key;  // of its latest checkout
     bool idle = false;
     bool idle_unsent = false;          // no heartbeat has been started since it changed
@@ -52,8 +52,9 @@ struct Lease {
     CallPtr call; // there is one at a time
     std::vector<Done> returners;
 
-    // A new checkout in the grace period, from the news of the lease's end to a definite answer.
+    // The checkout that replaces an expired lease, from that news to a definite answer.
     struct Renewal {
+        bool regains; // otherwise it may buy overage
         bool unknown;
     };
     std::optional<Renewal> renewal;
@@ -86,6 +87,8 @@ public:
     void set_idle(const LeasePtr &lease, bool idle);
     void give_back(const LeasePtr &lease, Done done);
     void give_back(const std::string &lease_id, Done done);
+    // From now on, all leases are returned as crashed.
+    void set_crashed() { crashed_ = true; }
     // Returns all leases, and those that are still being granted.
     void close();
     // Loses all leases.
@@ -130,6 +133,7 @@ private:
         Duration missed{0}; // by the timers' clock, as in a virtual machine that was paused
     } last_sleep_;
     bool closed_ = false;
+    bool crashed_ = false;
     std::set<LeasePtr> leases_;
     std::map<LeasePtr, std::shared_ptr<Wait>> waits_;
     std::multimap<std::string, LeasePtr> by_id_; // a repeated idempotency key gives one ID twice

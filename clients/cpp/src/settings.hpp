@@ -26,6 +26,7 @@ struct Wishes {
     std::map<std::string, std::string> pins; // public keys in base64url
     Duration grace{0}, timeout{0}, attempt_timeout{0};
     bool separate = false;
+    bool return_at_exit = true;
 };
 
 // Wishes that were checked, with the defaults filled in. An empty lease_dir means no lease file,

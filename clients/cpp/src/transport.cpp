@@ -73,9 +73,4 @@ std::string authority_advice(const Settings &settings) {
                : "; only the authorities in ca_file are trusted, and not those in SSL_CERT_FILE";
 }
 
-bool SleepWatch::has_slept() {
-    const Duration asleep = boot_time() - awake_time();
-    return asleep > std::exchange(asleep_, asleep) + 1s;
-}
-
 } // namespace cloudlicenses::core

@@ -45,14 +45,4 @@ void note_trouble(Response &response, const Origin &to, const Proxy &proxy, cons
 // What to do about a certificate of an unknown authority.
 std::string authority_advice(const Settings &settings);
 
-// Connections from before the machine slept are likely dead, but look young.
-class SleepWatch {
-public:
-    // Whether the machine has slept since the last call.
-    bool has_slept();
-
-private:
-    Duration asleep_{0}; // in all, since the machine started
-};
-
 } // namespace cloudlicenses::core

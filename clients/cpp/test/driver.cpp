@@ -159,6 +159,13 @@ public:
         say(line);
     }
 
+    void shut_down() {
+        if (closes_itself_) {
+            std::this_thread::sleep_for(std::chrono::seconds(2)); // the work
+            client().close();
+        }
+    }
+
 private:
     Json perform(const Json &command) {
         const std::string op = text(command, "op");
@@ -226,6 +233,7 @@ private:
         options.hostname = text(command, "hostname");
         options.lib_version = text(command, "lib_version");
         options.separate = command.value("separate", false);
+        options.return_at_exit = command.value("return_at_exit", true);
         options.timeout = milliseconds(command.value("timeout_ms", 0));
         options.attempt_timeout = milliseconds(command.value("attempt_timeout_ms", 0));
         options.grace = milliseconds(command.value("grace_ms", 0));
@@ -235,6 +243,7 @@ private:
         const cl::Client opened(options);
         const std::lock_guard guard(mutex_);
         client_ = opened;
+        closes_itself_ = !options.return_at_exit;
         verifier_ = std::make_shared<cl::Verifier>(opened);
         return {{"application", opened.application()}};
     }
@@ -331,6 +340,7 @@ private:
     std::mutex mutex_;
     std::map<int, cl::Canceler> cancelers_;
     std::optional<cl::Client> client_;
+    bool closes_itself_ = false;
     std::shared_ptr<cl::Verifier> verifier_;
     std::map<int, std::shared_ptr<cl::Lease>> leases_;
 };
@@ -340,9 +350,17 @@ private:
 int main() { // NOLINT(bugprone-exception-escape): a command that is no JSON ends the driver
     // Never destroyed, so that it is the library's exit handler that returns the seats.
     static auto *const driver = new Driver;
+    std::atexit([] { driver->shut_down(); }); // runs after the library's
     std::list<std::thread> threads;
     for (std::string line; std::getline(std::cin, line);) {
-        threads.emplace_back([command = Json::parse(line)] { driver->answer(command); });
+        const Json command = Json::parse(line);
+        if (text(command, "op") != "end") {
+            threads.emplace_back([command] { driver->answer(command); });
+        } else if (text(command, "by") == "error") {
+            throw std::runtime_error("the application has failed");
+        } else {
+            std::exit(3);
+        }
     }
     for (std::thread &thread : threads) {
         thread.join();

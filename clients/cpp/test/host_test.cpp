@@ -62,7 +62,7 @@ public:
 
     Folder folder;
     Options options;
-    Count checkouts, returns, leaves;
+    Count checkouts, returns, crashes, leaves;
 
 private:
     void serve(int peer) {
@@ -77,7 +77,7 @@ private:
             head.replace(9, 6, "410 Gone");
             body = problem("lease_released");
         } else if (has(request, "/return")) {
-            returns.add();
+            (has(request, "crashed") ? crashes : returns).add();
         } else if (starts_with(request, "DELETE /api/v1/queue/ticket-1 ")) {
             head.replace(9, 6, "204 No Content");
             body.clear();
@@ -179,6 +179,35 @@ TEST(Host, ALeaseKeepsItsClientUntilTheEndOfItsScope) {
         EXPECT_TRUE(lease.held() && !server.returns.reaches(1, 0s));
     }
     EXPECT_TRUE(server.returns.reaches(1, 0s) && server.folder.files().empty());
+}
+
+TEST(Host, AnExceptionThatLeavesALeasesBlockIsACrash) {
+    Server server;
+    const cloudlicenses::Client client(server.options);
+    const auto work = [&client](const auto &error) {
+        const auto lease = client.checkout("alice");
+        throw error;
+    };
+    EXPECT_THROW(work(CanceledError("canceled")), CanceledError);
+    EXPECT_TRUE(server.returns.reaches(1) && !server.crashes.reaches(1, 0s));
+    EXPECT_THROW(work(7), int);
+    EXPECT_TRUE(server.crashes.reaches(1) && !server.returns.reaches(2, 0s));
+}
+
+TEST(Host, OnlyWhatIsOlderThanAnExceptionCrashesWithIt) {
+    Server server;
+    const cloudlicenses::Client client(server.options);
+    cloudlicenses::Lease lease;
+    const auto work = [&] {
+        const std::shared_ptr<void> cleanup(nullptr, [&](void * /*nothing*/) {
+            (void)client.checkout("bob");
+            lease = client.checkout("alice");
+            client.close();
+        });
+        throw 7;
+    };
+    EXPECT_THROW(work(), int);
+    EXPECT_TRUE(server.returns.reaches(1) && server.crashes.reaches(1));
 }
 
 TEST(Host, BadTextIsNeverSent) {
@@ -290,6 +319,30 @@ TEST(Host, StaticObjectsMayOutliveTheExitHandler) {
               }),
               0);
     EXPECT_TRUE(server.returns.reaches(1, 0s) && server.folder.files().empty());
+}
+
+// Runs before the tests, so this handler is older than the library's.
+void (*last_words)() = nullptr;
+const std::terminate_handler usual_handler =
+    std::set_terminate([] { (last_words != nullptr ? last_words : usual_handler)(); });
+
+TEST(Host, TerminationIsACrashAndReachesTheProgramsHandler) {
+    for (const bool return_at_exit : {true, false}) {
+        Server server;
+        server.options.return_at_exit = return_at_exit;
+        const int status = exit_code_of([&]() -> int {
+            static const cloudlicenses::Client client(server.options);
+            static const auto lease = client.checkout("alice");
+            last_words = [] {
+                const bool held = lease.held();
+                client.close();
+                _exit(held ? 1 : 2);
+            };
+            std::terminate();
+        });
+        EXPECT_EQ(WEXITSTATUS(status), return_at_exit ? 2 : 1);
+        EXPECT_TRUE(server.crashes.reaches(1, 0s) && !server.returns.reaches(1, 0s));
+    }
 }
 
 TEST(Host, ACanceledThreadFinishesItsCallAndLeavesNoSeat) {

@@ -55,6 +55,16 @@ TEST(Keeper, WakingIsFollowedByAHeartbeat) {
     EXPECT_TRUE(has(rig.sent().at(0).path, "heartbeat"));
 }
 
+TEST(Keeper, WithoutAGracePeriodWakingLeavesTwoMinutes) {
+    Rig rig;
+    rig.take();
+    rig.jump(8h);
+    rig.stay_offline(119s);
+    EXPECT_EQ(rig.losses, 0);
+    rig.stay_offline(2s);
+    EXPECT_EQ(rig.losses, 1);
+}
+
 // A night with an hour's grace. The parameter says whether the monotonic clock stops meanwhile.
 struct Night : testing::TestWithParam<bool> {
     void sleep() {
@@ -173,6 +183,59 @@ TEST(Keeper, AGatewayCannotRefuseAReplacement) {
     rig.answer(rig.next(), 403, "Log in to the hotel's network");
     rig.answer(rig.next(), 201, grant("lease-2"));
     EXPECT_TRUE(is_held(lease));
+}
+
+TEST(Keeper, APaidReplacementHasItsOwnKeyAndIsTriedOnce) {
+    Rig rig(with_grace(1h));
+    const LeasePtr lease = rig.take();
+    rig.answer(rig.next(), 410, problem("lease_expired"));
+    const Attempt free = rig.next();
+    rig.answer(free, 409, problem("overage_declined"));
+    const Attempt paid = rig.sent().at(0);
+    EXPECT_TRUE(has(free.body, R"("regain":true)") && !has(paid.body, "regain"));
+    EXPECT_TRUE(has(paid.key, "replaces:lease-1:300:") && paid.key != free.key);
+    rig.cut(paid, true);
+    rig.jump(10min);
+    const Attempt again = rig.next();
+    EXPECT_TRUE(again.key == paid.key && again.body == paid.body);
+    rig.answer(again, 409, problem("overage_declined"));
+    EXPECT_TRUE(lease->loss && lease->loss->is(CLOUDLICENSES_OVERAGE_DECLINED));
+}
+
+TEST(Keeper, ALeaseThatIsBeingReturnedBuysNothing) {
+    Rig rig(with_grace(1h));
+    const LeasePtr lease = rig.take();
+    rig.answer(rig.next(), 410, problem("lease_expired"));
+    const Attempt free = rig.next();
+    rig.keeper.give_back(lease, rig.record());
+    rig.answer(free, 409, problem("overage_declined"));
+    EXPECT_FALSE(rig.results.at(0));
+    EXPECT_TRUE(rig.pass(10min).empty() && rig.losses == 0);
+}
+
+TEST(Keeper, RegainingWaitsOutEvery429And5xx) {
+    for (const int status : {429, 500}) {
+        for (const std::string &body : {problem("internal"), std::string("<h1>No</h1>")}) {
+            Rig rig;
+            const LeasePtr lease = rig.take();
+            rig.answer(rig.next(), 410, problem("lease_expired"));
+            const Attempt first = rig.next();
+            rig.answer(first, status, body, 1min);
+            EXPECT_TRUE(rig.pass(59s).empty() && !lease->refusal) << status << body;
+            EXPECT_EQ(rig.next().key, first.key);
+        }
+    }
+}
+
+TEST(Keeper, AServersErrorDoesNotHideAnUnknownReplacement) {
+    Rig rig;
+    const LeasePtr lease = rig.take();
+    rig.answer(rig.next(), 410, problem("lease_expired"));
+    rig.cut(rig.next(), true);
+    rig.keeper.give_back(lease, nullptr);
+    rig.answer(rig.next(), 500, problem("internal"));
+    rig.answer(rig.next(), 201, grant("lease-2"));
+    EXPECT_EQ(rig.next().body, R"({"lease_id":"lease-2"})");
 }
 
 TEST(Keeper, ASeatIsTakenAgainAfterSleepUnderOneKey) {

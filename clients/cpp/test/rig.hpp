@@ -155,8 +155,10 @@ struct Rig {
     Attempt next() { return pass(1h).at(0); }
     void jump(Duration by) { keeper.advance(timers.now() + by, wall_clock += by); }
 
-    void answer(const Attempt &attempt, int status, const std::string &body) {
+    void answer(const Attempt &attempt, int status, const std::string &body,
+                Duration retry_after = 0ms) {
         Response response;
+        response.retry_after = retry_after;
         response.id = attempt.id;
         response.status = status;
         response.body = body;

@@ -172,6 +172,9 @@ CLOUDLICENSES_API void cloudlicenses_options_set_attempt_timeout_ms(cloudlicense
                                                                     int64_t ms);
 /* 1 sends each call by itself. Otherwise concurrent calls share a request. */
 CLOUDLICENSES_API void cloudlicenses_options_set_separate(cloudlicenses_options *options, int separate);
+/* 0 keeps the seats while the program ends, until it closes the client itself. Default: 1. */
+CLOUDLICENSES_API void cloudlicenses_options_set_return_at_exit(cloudlicenses_options *options,
+                                                                int returns);
 
 /* ---- Clients. One for each process is enough. ---- */
 
@@ -185,9 +188,15 @@ CLOUDLICENSES_API const char *cloudlicenses_client_application(const cloudlicens
 CLOUDLICENSES_API void cloudlicenses_client_close(cloudlicenses_client *client);
 /* Closes the client first. Its other handles may be freed afterwards. */
 CLOUDLICENSES_API void cloudlicenses_client_free(cloudlicenses_client *client);
-/* Closes all clients at once, and makes new ones fail. The program's ordinary end does this, except
- * on Windows if it ends by ExitProcess, or loads the DLL and has a static C runtime (/MT). */
+/* From now on its seats are returned as crashed, so that a restart continues their use without a
+ * second charge. Ignores NULL. */
+CLOUDLICENSES_API void cloudlicenses_client_set_crashed(cloudlicenses_client *client);
+/* Closes all clients at once, and makes new ones fail. */
 CLOUDLICENSES_API void cloudlicenses_shutdown(void);
+/* Does that to the clients with return_at_exit. 1 first sets all clients crashed. The program's
+ * ordinary end calls this with 0, except on Windows if it ends by ExitProcess, or loads the DLL and has
+ * a static C runtime (/MT). */
+CLOUDLICENSES_API void cloudlicenses_before_exit(int crashed);
 
 /* ---- Requests. cloudlicenses_checkout reports what is wrong with them. "" and 0 mean the
  * default. ---- */
@@ -275,7 +284,7 @@ CLOUDLICENSES_API cloudlicenses_error *cloudlicenses_return(cloudlicenses_client
                                                             const char *lease_id);
 
 /* These copy a string as snprintf does, and return its whole length without the NUL. The buffer
- * may be NULL. All of them can change when the lease is checked out again in its grace period, and
+ * may be NULL. All of them can change when the lease is regained after an expiry, and
  * the token changes with each heartbeat. The type is "commit" or "overage". */
 CLOUDLICENSES_API size_t cloudlicenses_lease_id(const cloudlicenses_lease *lease, char *buffer,
                                                 size_t size);
@@ -341,8 +350,8 @@ typedef void (*cloudlicenses_lost_fn)(void *context, const cloudlicenses_error *
 CLOUDLICENSES_API cloudlicenses_error *
 cloudlicenses_lease_on_lost(cloudlicenses_lease *lease, cloudlicenses_lost_fn lost, void *context);
 
-/* For bindings whose caller has left before the lease came. Its seats will be returned as crashed, so
- * that the next checkout continues their use without a second charge. Ignores NULL. */
+/* For bindings whose caller has failed, or has left before the lease came. Its seats will be returned
+ * as crashed, so that the next checkout continues their use without a second charge. Ignores NULL. */
 CLOUDLICENSES_API void cloudlicenses_lease_set_undelivered(cloudlicenses_lease *lease);
 /* Stops the heartbeats and returns the seats. After a failure it may be called again; after a
  * success, further calls do nothing. If the server ended the lease unnoticed, that is the error.

@@ -58,9 +58,12 @@ struct Options {
     /// $LICENSE_CONFIG_FILE, or cloudlicenses/license.json in the user's configuration folder or /etc.
     std::string config_file{};
     std::string version{}; ///< the application's, for requests that name none
+    /// False keeps the seats while the program ends, until it closes or destroys the client.
+    bool return_at_exit = true;
 };
 
-/// Seats, which are kept by heartbeats and returned by the destructor (waiting 3 s at most).
+/// Seats, which are kept by heartbeats and returned by the destructor (waiting 3 s at most). If an
+/// exception other than CanceledError destroys the lease, they are returned as crashed.
 class [[nodiscard]] Lease {
 public:
     using Time = std::chrono::time_point<std::chrono::system_clock, std::chrono::milliseconds>;
@@ -68,7 +71,7 @@ public:
     /// A lease that holds nothing, like one that was moved from.
     Lease() = default;
 
-    /// These can change when the lease is checked out again in its grace period.
+    /// These can change when the lease is regained after an expiry.
     std::string id() const { return text(cloudlicenses_lease_id); }
     std::string license_id() const { return text(cloudlicenses_lease_license_id); }
     std::string product_id() const { return text(cloudlicenses_lease_product_id); }
@@ -144,7 +147,12 @@ public:
     }
 
     /// Returns the seats now, and throws if that fails or the server ended the lease unnoticed.
-    void give_back() { detail::check(cloudlicenses_lease_return(handle())); }
+    void give_back() {
+        if (parts_) {
+            parts_->note_crash();
+        }
+        detail::check(cloudlicenses_lease_return(handle()));
+    }
 
 private:
     friend class Client;
@@ -152,6 +160,14 @@ private:
 
     // Destroyed from the last to the first: the lease goes while the others are still there.
     struct Parts {
+        ~Parts() { note_crash(); }
+        void note_crash() const {
+            if (block.is_left_by_error()) {
+                cloudlicenses_lease_set_undelivered(lease.get());
+            }
+        }
+
+        detail::Block block;
         std::shared_ptr<cloudlicenses_client> client;
         std::unique_ptr<Callback> lost;
         detail::Handle<cloudlicenses_lease> lease{nullptr, cloudlicenses_lease_free};
@@ -217,6 +233,7 @@ public:
         cloudlicenses_options_set_timeout_ms(o, options.timeout.count());
         cloudlicenses_options_set_attempt_timeout_ms(o, options.attempt_timeout.count());
         cloudlicenses_options_set_separate(o, options.separate ? 1 : 0);
+        cloudlicenses_options_set_return_at_exit(o, options.return_at_exit ? 1 : 0);
         cloudlicenses_options_set_issuer(o, c_str(options.issuer));
         for (const auto &[id, key] : options.pinned_keys) {
             cloudlicenses_options_pin_key(o, c_str(id), c_str(key));
@@ -224,6 +241,7 @@ public:
         cloudlicenses_client *client = nullptr;
         detail::check(cloudlicenses_client_new(o, &client));
         client_.reset(client, cloudlicenses_client_free);
+        detail::watch_termination();
     }
 
     /// Takes one seat of the client's product.
@@ -284,12 +302,19 @@ public:
     /// The file that the fingerprint is made of.
     std::string application() const { return cloudlicenses_client_application(client_.get()); }
 
-    /// Returns all seats, waiting 3 s at most, and makes later calls fail.
-    void close() const noexcept { cloudlicenses_client_close(client_.get()); }
+    /// Returns all seats, waiting 3 s at most, and makes later calls fail. From a destructor that an
+    /// exception runs, it returns them as crashed.
+    void close() const noexcept {
+        if (block_.is_left_by_error()) {
+            cloudlicenses_client_set_crashed(client_.get());
+        }
+        cloudlicenses_client_close(client_.get());
+    }
 
 private:
     friend class Verifier;
     std::shared_ptr<cloudlicenses_client> client_;
+    detail::Block block_;
 };
 
 /// What a token says.

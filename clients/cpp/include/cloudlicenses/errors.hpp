@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "cloudlicenses.h"
+#include "crash.hpp"
 
 namespace cloudlicenses {
 
@@ -40,6 +41,9 @@ public:
 class CanceledError : public Error {
 public:
     using Error::Error;
+
+private:
+    std::shared_ptr<char> mark_ = detail::cancellation_mark();
 };
 
 /// A token is missing, tampered with, or signed by an unknown key; also the base of the next three.

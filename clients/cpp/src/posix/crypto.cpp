@@ -56,6 +56,10 @@ Owned<X509, X509_free> first_certificate(std::string_view pem) {
 
 void start_crypto() { require_crypto(OPENSSL_init_crypto(OPENSSL_INIT_ADD_ALL_DIGESTS, nullptr) == 1); }
 
+void keep_crypto_at_exit() { OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr); }
+
+void before_crypto_ends(void (*stop)()) { require_crypto(OPENSSL_atexit(stop) == 1); }
+
 Sha256::Sha256() : state_(EVP_MD_CTX_new(), EVP_MD_CTX_free) {
     require_crypto(state_ && EVP_DigestInit_ex(digest_of(state_), EVP_sha256(), nullptr) == 1);
 }

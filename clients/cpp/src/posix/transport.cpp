@@ -1,6 +1,7 @@
 // The transport of libcurl.
 #include "transport.hpp"
 
+#include <arpa/inet.h>
 #include <curl/curl.h>
 #include <netinet/tcp.h>
 #include <sys/mman.h>
@@ -12,6 +13,7 @@
 #include <system_error>
 
 #include "file.hpp"
+#include "paths.hpp"
 #include "system.hpp"
 #include "text.hpp"
 
@@ -22,11 +24,40 @@
 namespace cloudlicenses::core {
 namespace {
 
+// Connections, and the addresses of names.
+using Pool = std::shared_ptr<CURLSH>;
+
+// libcurl goes through a name's addresses until one connects. Those that have failed are skipped, and
+// then get a round each, as libcurl cannot be told their order.
+struct Rounds {
+    bool admits(const std::string &address) {
+        const bool admitted = only.empty() ? !failed->has(address) : address == only;
+        if (std::find(tried.begin(), tried.end(), address) == tried.end()) {
+            (admitted ? tried : skipped).push_back(address);
+        }
+        return admitted;
+    }
+
+    void next() {
+        only = failed->best_of(skipped);
+        tried.push_back(only);
+        skipped.clear();
+    }
+
+    const FailedAddresses *failed = nullptr;
+    std::vector<std::string> tried, skipped;
+    std::string only; // after the first round
+};
+
 struct Transfer {
     using List = std::unique_ptr<curl_slist, void (*)(curl_slist *)>;
 
     Attempt attempt;
     Response response;
+    Time deadline{0}; // by awake_time
+    Rounds rounds;
+    CURLM *multi = nullptr;
+    Pool pool; // outlasts `easy`
     bool too_long = false;
     bool notes_sending = false; // before_sending is called
     std::array<char, CURL_ERROR_SIZE> error{};
@@ -99,7 +130,22 @@ int before_sending(void *context, char * /*address*/, char * /*own_address*/, in
 }
 #endif
 
-curl_socket_t open_socket(void * /*context*/, curlsocktype /*use*/, curl_sockaddr *to) noexcept {
+std::string address_of(const curl_sockaddr &to) {
+    const void *bytes = &reinterpret_cast<const sockaddr_in *>(&to.addr)->sin_addr;
+    if (to.family == AF_INET6) {
+        bytes = &reinterpret_cast<const sockaddr_in6 *>(&to.addr)->sin6_addr;
+    }
+    std::array<char, INET6_ADDRSTRLEN> text{};
+    inet_ntop(to.family, bytes, text.data(), text.size());
+    return text.data();
+}
+
+curl_socket_t open_socket(void *context, curlsocktype /*use*/, curl_sockaddr *to) noexcept try {
+    auto &transfer = *static_cast<Transfer *>(context);
+    if (!transfer.rounds.admits(address_of(*to))) {
+        curl_multi_wakeup(transfer.multi); // libcurl 7.88 goes on only when it is called again
+        return CURL_SOCKET_BAD;
+    }
     const curl_socket_t opened = socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
     // An address that drops packets must not use up the whole attempt: this gives up after about 3 s.
     // libcurl's own limit would include the TLS handshake, which an inspecting proxy can make slow.
@@ -108,6 +154,21 @@ curl_socket_t open_socket(void * /*context*/, curlsocktype /*use*/, curl_sockadd
         setsockopt(opened, IPPROTO_TCP, TCP_SYNCNT, &repeats, sizeof repeats);
     }
     return opened;
+} catch (const std::exception &) {
+    return CURL_SOCKET_BAD;
+}
+
+Pool make_pool() {
+    Pool pool(curl_share_init(), curl_share_cleanup);
+    require_curl(pool != nullptr);
+    for (const curl_lock_data shared : {CURL_LOCK_DATA_CONNECT, CURL_LOCK_DATA_DNS}) {
+        require_curl(curl_share_setopt(pool.get(), CURLSHOPT_SHARE, shared) == CURLSHE_OK);
+    }
+    return pool;
+}
+
+void set_limit(const Transfer &transfer, Duration limit) {
+    set_option(transfer, CURLOPT_TIMEOUT_MS, static_cast<long>(std::min<Duration>(limit, 24h).count()));
 }
 
 // libcurl takes authorities in memory instead of its own file, so that has to be among them.
@@ -179,13 +240,16 @@ private:
     void configure(Transfer &transfer);
     void trust_authorities(const Transfer &transfer);
     std::vector<Response> collect();
+    bool tries_skipped(Transfer &transfer, CURLcode result);
+    void learn(const Transfer &transfer);
 
     const Settings &settings_;
     std::string authorities_; // PEM; empty: the system's, or those of ca_file
     File authorities_file_;   // the same, for a libcurl that takes only files
     CURLM *multi_ = nullptr;
-    SleepWatch sleep_;
-    Duration woke_at_{0}; // by awake_time
+    Pool pool_; // of new transfers
+    IdleWatch idle_;
+    FailedAddresses failed_;
     std::map<CURL *, std::unique_ptr<Transfer>> transfers_;
 };
 
@@ -194,6 +258,7 @@ CurlTransport::CurlTransport(const Settings &settings) : settings_(settings) {
     authorities_ = with_system_authorities(settings.more_authorities);
     Transfer trial; // what this libcurl cannot do fails the making of the client, and no call
     configure(trial);
+    pool_ = make_pool();
     multi_ = curl_multi_init();
     require_curl(multi_ != nullptr);
     curl_multi_setopt(multi_, CURLMOPT_MAXCONNECTS, 16L);
@@ -208,9 +273,6 @@ CurlTransport::~CurlTransport() {
 }
 
 std::vector<Response> CurlTransport::exchange(std::vector<Attempt> attempts, Duration limit) {
-    if (sleep_.has_slept()) {
-        woke_at_ = awake_time();
-    }
     for (Attempt &attempt : attempts) {
         begin(std::move(attempt));
     }
@@ -230,11 +292,46 @@ std::vector<Response> CurlTransport::collect() {
         const CURLcode result = news->data.result;
         CURL *easy = news->easy_handle;
         curl_multi_remove_handle(multi_, easy);
-        const auto entry = transfers_.extract(easy);
-        conclude(*entry.mapped(), result, settings_);
-        responses.push_back(std::move(entry.mapped()->response));
+        Transfer &transfer = *transfers_.at(easy);
+        conclude(transfer, result, settings_);
+        if (!tries_skipped(transfer, result)) {
+            learn(transfer);
+            responses.push_back(std::move(transfer.response));
+            transfers_.erase(easy);
+        }
     }
     return responses;
+}
+
+// Starts the next round, if no address has connected and one is left.
+bool CurlTransport::tries_skipped(Transfer &t, CURLcode result) {
+    const Duration left = t.deadline - awake_time();
+    const bool unconnected =
+        !t.response.sent && (result == CURLE_COULDNT_CONNECT || result == CURLE_OPERATION_TIMEDOUT);
+    if (!unconnected || t.rounds.skipped.empty() || left < 10ms) {
+        return false;
+    }
+    t.rounds.next();
+    t.response = {};
+    t.response.id = t.attempt.id;
+    set_limit(t, left);
+    require_curl(curl_multi_add_handle(multi_, t.easy.get()) == CURLM_OK);
+    return true;
+}
+
+// libcurl itself closes a connection whose reply was not whole.
+void CurlTransport::learn(const Transfer &t) {
+    idle_.end(t.response);
+    for (const std::string &address : t.rounds.tried) {
+        failed_.add(address);
+    }
+    const char *connected = nullptr;
+    curl_easy_getinfo(t.easy.get(), CURLINFO_PRIMARY_IP, &connected);
+    if (connected != nullptr && t.response.status != 0) {
+        failed_.remove(connected);
+    } else if (connected != nullptr && t.response.sent) {
+        failed_.add(connected);
+    }
 }
 
 // Whichever node a request goes to, its URL is the tenant's, and so are Host and the name in TLS.
@@ -244,6 +341,14 @@ void CurlTransport::begin(Attempt attempt) {
     require_curl(t.easy != nullptr);
     t.attempt = std::move(attempt);
     t.response.id = t.attempt.id;
+    t.deadline = awake_time() + t.attempt.limit;
+    t.rounds.failed = &failed_;
+    t.multi = multi_;
+    if (idle_.start(t.attempt.id)) { // the old pool goes with its last transfer
+        pool_ = make_pool();
+    }
+    t.pool = pool_;
+    set_option(t, CURLOPT_SHARE, t.pool.get());
 
     const Origin &home = settings_.homes.front();
     const Origin &to = t.attempt.to;
@@ -278,17 +383,14 @@ void CurlTransport::configure(Transfer &t) {
     set_option(t, CURLOPT_HEADERFUNCTION, take_header);
     set_option(t, CURLOPT_HEADERDATA, &t);
     set_option(t, CURLOPT_OPENSOCKETFUNCTION, open_socket);
+    set_option(t, CURLOPT_OPENSOCKETDATA, &t);
     // With HTTP/2, a retry could be sent on the very connection that hangs.
     set_option(t, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
-    set_option(t, CURLOPT_TIMEOUT_MS,
-               static_cast<long>(std::min<Duration>(t.attempt.limit, 24h).count()));
+    set_limit(t, t.attempt.limit);
     // Outlasts the usual pause between heartbeats, 80 to 100 s. Below the 120 s of the oldest
     // servers, so that no connection is reused which one is just closing.
-    // Nor is one reused from before the machine slept: to the second, or with MAXLIFETIME exactly.
-    const long awake = std::clamp<Duration>(awake_time() - woke_at_, 1s, 24h) / 1s;
-    set_option(t, CURLOPT_MAXAGE_CONN, std::min(110L, awake));
+    set_option(t, CURLOPT_MAXAGE_CONN, 110L);
 #if LIBCURL_VERSION_NUM >= 0x075000
-    try_option(t, CURLOPT_MAXLIFETIME_CONN, awake);
     t.notes_sending =
         try_option(t, CURLOPT_PREREQDATA, &t) && try_option(t, CURLOPT_PREREQFUNCTION, before_sending);
 #endif

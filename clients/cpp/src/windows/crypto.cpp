@@ -24,6 +24,8 @@ unsigned char *bytes_of(std::string_view text) {
 } // namespace
 
 void start_crypto() {}
+void keep_crypto_at_exit() {}
+void before_crypto_ends(void (* /*stop*/)()) {}
 
 Sha256::Sha256() {
     static const BCRYPT_ALG_HANDLE algorithm = [] {

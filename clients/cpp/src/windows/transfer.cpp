@@ -8,6 +8,8 @@ namespace cloudlicenses::core {
 namespace {
 
 constexpr int most_sends = 4; // a login to a proxy takes up to three
+// WINHTTP_OPTION_RESOLUTION_HOSTNAME, which MinGW's headers lack.
+constexpr DWORD option_resolution_hostname = 165;
 
 DWORD error_unless(BOOL succeeded) { return succeeded != 0 ? ERROR_SUCCESS : GetLastError(); }
 
@@ -55,6 +57,10 @@ std::string cause_of(DWORD error) {
 
 } // namespace
 
+std::string host_of(const std::string &address) {
+    return address.find(':') == std::string::npos ? address : '[' + address + ']';
+}
+
 Transfer::Transfer(Attempt attempt, Way way)
     : attempt_(std::move(attempt)), way_(std::move(way)), deadline_(boot_time() + attempt_.limit),
       has_tls_(attempt_.to.scheme == "https") {
@@ -68,13 +74,8 @@ void Transfer::start(const Settings &settings) {
     }
 }
 
-// Whichever node a request goes to, Host is the tenant's, and so is the name in its certificate.
-DWORD Transfer::open(const Settings &settings) {
-    const Origin &home = settings.homes.front();
-    const Origin &to = attempt_.to;
-    // Not every resolver knows the names under localhost.
-    const std::string host = to.has_loopback_name() ? "127.0.0.1" : to.host;
-    const auto port = static_cast<INTERNET_PORT>(std::stoi(to.port));
+DWORD Transfer::open_request(const std::string &host) {
+    const auto port = static_cast<INTERNET_PORT>(std::stoi(attempt_.to.port));
     const HINTERNET connection = WinHttpConnect(way_.session.get(), wide(host).c_str(), port, 0);
     if (connection == nullptr) {
         return GetLastError();
@@ -83,10 +84,40 @@ DWORD Transfer::open(const Settings &settings) {
     const wchar_t *method = attempt_.deletes ? L"DELETE" : attempt_.body.empty() ? L"GET" : L"POST";
     request_ = WinHttpOpenRequest(connection, method, wide(attempt_.path).c_str(), nullptr, nullptr,
                                   nullptr, has_tls_ ? WINHTTP_FLAG_SECURE : 0);
+    return error_unless(request_ != nullptr ? TRUE : FALSE);
+}
+
+// Sends the request to the way's address. Older releases of Windows 10 can only take that for the host,
+// and a node asks for a client certificate only by its name.
+DWORD Transfer::aim(std::string &host) {
+    std::wstring address = wide(way_.address);
+    const auto size = static_cast<DWORD>((address.size() + 1) * sizeof(wchar_t));
+    if (WinHttpSetOption(request_, option_resolution_hostname, address.data(), size) != 0 ||
+        way_.client_certificate) {
+        return ERROR_SUCCESS;
+    }
+    close();
+    lacks_name_ = true;
+    host = host_of(way_.address);
+    return open_request(host);
+}
+
+// Whichever node a request goes to, Host is the tenant's, and so is the name in its certificate.
+DWORD Transfer::open(const Settings &settings) {
+    const Origin &home = settings.homes.front();
+    // Not every resolver knows the names under localhost.
+    std::string host = attempt_.to.has_loopback_name() ? "127.0.0.1" : attempt_.to.host;
+    DWORD error = open_request(host);
+    if (error == ERROR_SUCCESS && !way_.address.empty() && !way_.to_proxy) {
+        error = aim(host);
+    }
+    if (error != ERROR_SUCCESS) {
+        return error;
+    }
     constexpr DWORD wanted = WINHTTP_CALLBACK_FLAG_ALL_COMPLETIONS | WINHTTP_CALLBACK_FLAG_HANDLES |
+                             WINHTTP_CALLBACK_FLAG_CONNECT_TO_SERVER |
                              WINHTTP_CALLBACK_FLAG_SEND_REQUEST | WINHTTP_CALLBACK_FLAG_SECURE_FAILURE;
     if (auto context = reinterpret_cast<DWORD_PTR>(this);
-        request_ == nullptr ||
         WinHttpSetOption(request_, WINHTTP_OPTION_CONTEXT_VALUE, &context, sizeof context) == 0 ||
         WinHttpSetStatusCallback(request_, on_status, wanted, 0) == WINHTTP_INVALID_STATUS_CALLBACK) {
         return GetLastError();
@@ -113,8 +144,8 @@ DWORD Transfer::open(const Settings &settings) {
                                  WINHTTP_ADDREQ_FLAG_ADD | WINHTTP_ADDREQ_FLAG_REPLACE) == 0) {
         return GetLastError();
     }
-    const DWORD error = set_number(request_, WINHTTP_OPTION_DISABLE_FEATURE,
-                                   WINHTTP_DISABLE_REDIRECTS | WINHTTP_DISABLE_COOKIES);
+    error = set_number(request_, WINHTTP_OPTION_DISABLE_FEATURE,
+                       WINHTTP_DISABLE_REDIRECTS | WINHTTP_DISABLE_COOKIES);
     return error == ERROR_SUCCESS && has_tls_ ? secure(host != home.host) : error;
 }
 
@@ -161,6 +192,9 @@ void CALLBACK Transfer::on_status(HINTERNET /*request*/, DWORD_PTR context, DWOR
     // WinHTTP says nothing more after HANDLE_CLOSING, which may come from within this call.
     const auto transfer = reinterpret_cast<Transfer *>(context)->shared_from_this();
     switch (status) {
+    case WINHTTP_CALLBACK_STATUS_CONNECTING_TO_SERVER:
+        transfer->note_address(static_cast<const wchar_t *>(details));
+        break;
     case WINHTTP_CALLBACK_STATUS_SENDING_REQUEST:
         if (!transfer->may_send()) {
             transfer->close();
@@ -193,6 +227,24 @@ void Transfer::report(Event event) {
     SetEvent(way_.news.get());
 }
 
+void Transfer::note_address(const wchar_t *address) noexcept try {
+    const std::lock_guard guard(mutex_);
+    connects_ = true;
+    const std::string text = address != nullptr ? narrow(address) : "";
+    tried_.push_back(starts_with(text, "[") ? text.substr(1, text.find(']') - 1) : text);
+} catch (const std::exception &) { // the address may be tried again
+}
+
+bool Transfer::met_idle_connection() {
+    const std::lock_guard guard(mutex_);
+    return met_idle_;
+}
+
+std::vector<std::string> Transfer::tried_addresses() {
+    const std::lock_guard guard(mutex_);
+    return way_.address.empty() ? tried_ : std::vector{way_.address};
+}
+
 // What leaves before there is a certificate should be the CONNECT to a proxy; the request itself gets
 // another call. Where WinHTTP overlooks something, that is believed only if a proxy is expected.
 bool Transfer::may_open_tunnel() {
@@ -206,6 +258,10 @@ bool Transfer::may_open_tunnel() {
 // Runs after the TLS handshake, and before the headers with the API key leave.
 bool Transfer::may_send() try {
     std::unique_lock held(mutex_);
+    met_idle_ = way_.must_connect && !connects_;
+    if (met_idle_) {
+        return false;
+    }
     if (request_ != nullptr && has_tls_) {
         const CERT_CONTEXT *shown = nullptr;
         DWORD size = sizeof(void *);
@@ -350,7 +406,7 @@ void Transfer::explain(DWORD error, const Settings &settings) {
     } else if (const auto distrust = distrust_ ? distrust_ : distrust_of(tls_flaws_)) {
         note_trouble(response_, attempt_.to, proxy,
                      distrust->cause + (distrust->unknown_authority ? authority_advice(settings) : ""));
-        response_.hopeless = true;
+        response_.hopeless = !lacks_name_; // a gateway may choose its certificate by the name
     } else {
         note_trouble(response_, attempt_.to, proxy, cause_of(error));
         response_.hopeless = unresolved;

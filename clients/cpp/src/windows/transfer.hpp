@@ -20,7 +20,13 @@ struct Way {
     bool may_have_proxy = false;
     bool expects_proxy = false; // a proxy or a PAC file is named
     std::wstring proxy_user, proxy_password;
+    std::string address;       // of the node's name, or the named proxy's; empty: WinHTTP chooses
+    bool to_proxy = false;     // which of the two it is
+    bool must_connect = false; // an idle connection is closed, and nothing is sent
 };
+
+// An IP address as the host of a URL.
+std::string host_of(const std::string &address);
 
 // One request of WinHTTP. WinHTTP's threads only check the server's certificate and report what has
 // happened; all else is done by the transport's thread.
@@ -32,6 +38,11 @@ public:
     // Takes the next steps. Once there is a response, the request is closed.
     std::optional<Response> advance(const Settings &settings);
     Time deadline() const { return deadline_; }
+    const Attempt &attempt() const { return attempt_; }
+    const Way &way() const { return way_; }
+    // These two are for after the response.
+    bool met_idle_connection();
+    std::vector<std::string> tried_addresses();
     // WinHTTP keeps this object alive until it has noticed.
     void close();
 
@@ -44,11 +55,14 @@ private:
     static void CALLBACK on_status(HINTERNET request, DWORD_PTR context, DWORD status, void *details,
                                    DWORD size) noexcept;
     void report(Event event);
+    void note_address(const wchar_t *address) noexcept;
     bool may_send();
     bool may_open_tunnel();
 
     // These return an error of Windows, or 0.
     DWORD open(const Settings &settings);
+    DWORD open_request(const std::string &host);
+    DWORD aim(std::string &host);
     DWORD secure(bool at_other_name);
     DWORD send();
     DWORD take_headers();
@@ -65,6 +79,7 @@ private:
     const Time deadline_;
     const bool has_tls_;
     bool checks_certificate_ = false; // WinHTTP has been told to overlook something
+    bool lacks_name_ = false;         // in the TLS handshake, as it connects to an address
     SharedHandle connection_;
     Response response_;
     std::vector<char> buffer_;
@@ -80,6 +95,9 @@ private:
     std::shared_ptr<Transfer> self_;
     Event event_;
     bool sent_ = false;
+    bool met_idle_ = false;
+    bool connects_ = false;
+    std::vector<std::string> tried_;
     DWORD tls_flaws_ = 0;
     std::optional<Distrust> distrust_;
 };

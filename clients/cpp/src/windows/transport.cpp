@@ -1,6 +1,7 @@
 // The transport of WinHTTP.
 #include "transport.hpp"
 
+#include "windows/names.hpp"
 #include "windows/transfer.hpp"
 
 #include <algorithm>
@@ -10,6 +11,8 @@
 
 namespace cloudlicenses::core {
 namespace {
+
+constexpr int most_idle_connections = 128;
 
 SharedHandle require_handle(HANDLE handle, BOOL(WINAPI *close)(HANDLE)) {
     if (handle == nullptr) {
@@ -70,6 +73,7 @@ public:
         std::vector<Response> responses;
         for (Attempt &attempt : attempts) {
             if (proxy_trouble_.empty()) {
+                prepare(attempt);
                 begin(std::move(attempt));
             } else {
                 Response &refused = responses.emplace_back();
@@ -84,12 +88,13 @@ public:
         if (responses.empty() && limit > 0ms) {
             WaitForSingleObject(direct_.news.get(), static_cast<DWORD>(limit.count()));
         }
-        for (auto transfer = transfers_.begin(); transfer != transfers_.end();) {
-            if (auto response = (*transfer)->advance(settings_)) {
-                responses.push_back(std::move(*response));
-                transfer = transfers_.erase(transfer);
-            } else {
-                ++transfer;
+        for (const auto &transfer : std::vector(transfers_)) {
+            if (auto response = transfer->advance(settings_)) {
+                transfers_.erase(std::find(transfers_.begin(), transfers_.end(), transfer));
+                if (!starts_again(*transfer)) {
+                    learn(*transfer, *response);
+                    responses.push_back(std::move(*response));
+                }
             }
         }
         return responses;
@@ -101,7 +106,8 @@ private:
     void take_proxy(const Proxy &proxy) {
         std::string_view rest = proxy.url;
         rest.remove_prefix(starts_with(lowered(rest), "http://") ? 7 : 0);
-        if (rest.find("://") != std::string_view::npos || !Origin::parse("http://" + proxy.address())) {
+        proxy_ = Origin::parse("http://" + proxy.address());
+        if (rest.find("://") != std::string_view::npos || !proxy_) {
             proxy_trouble_ = proxy.unusable();
         } else if (const size_t end = rest.rfind('@'); end != std::string_view::npos) {
             const size_t colon = std::min(rest.find(':'), end);
@@ -130,26 +136,88 @@ private:
         return false;
     }
 
-    void begin(Attempt attempt) {
-        const bool slept = sleep_.has_slept();
-        if (has_new_certificate() || slept || !direct_.session) { // a session has its own connections
-            const Proxy &proxy = settings_.proxy;
-            direct_.session = open_session(WINHTTP_ACCESS_TYPE_NO_PROXY, nullptr);
-            home_.session =
-                proxy ? open_session(WINHTTP_ACCESS_TYPE_NAMED_PROXY, wide(proxy.address()).c_str())
-                : proxy.left_to_system ? open_session(WINHTTP_ACCESS_TYPE_AUTOMATIC_PROXY, nullptr)
-                                       : direct_.session;
+    // A new session does not end idle connections, because WinHTTP shares them among sessions. So
+    // requests close the ones that they meet, until one has connected anew.
+    void prepare(const Attempt &attempt) {
+        const bool dead = idle_.start(attempt.id);
+        const bool recertified = has_new_certificate();
+        if (direct_.session && !dead && !recertified) {
+            return;
         }
-        const Way &way = attempt.to.address() == settings_.homes.front().address() ? home_ : direct_;
-        transfers_.push_back(std::make_shared<Transfer>(std::move(attempt), way));
+        idle_to_close_ = direct_.session ? most_idle_connections : 0;
+        reconnected_.clear();
+        direct_.session = open_session(WINHTTP_ACCESS_TYPE_NO_PROXY, nullptr);
+        home_.session = nullptr;
+    }
+
+    bool is_home(const Origin &to) const { return to.address() == settings_.homes.front().address(); }
+    bool has_named_proxy(const Origin &to) const { return proxy_ && is_home(to); }
+
+    Way way_to(const Origin &to) {
+        if (has_named_proxy(to)) {
+            const std::string address = names_.address_for(*proxy_);
+            if (!home_.session || address != home_.address) {
+                const std::string host = address.empty() ? proxy_->host : host_of(address);
+                home_.session = open_session(WINHTTP_ACCESS_TYPE_NAMED_PROXY,
+                                             wide(host + ':' + proxy_->port).c_str());
+                home_.address = address;
+                home_.to_proxy = true;
+            }
+            return home_;
+        }
+        // There is an address only if WinHTTP has connected to another of them, and so without a proxy.
+        direct_.address = names_.address_for(to);
+        if (!is_home(to) || !settings_.proxy.left_to_system || !direct_.address.empty()) {
+            return direct_;
+        }
+        if (!home_.session) {
+            home_.session = open_session(WINHTTP_ACCESS_TYPE_AUTOMATIC_PROXY, nullptr);
+        }
+        return home_;
+    }
+
+    static std::string place_of(const Origin &to, const Way &way) {
+        return to.address() + ' ' + way.address;
+    }
+
+    void begin(Attempt attempt) {
+        Way way = way_to(attempt.to);
+        way.must_connect = idle_to_close_ > 0 && reconnected_.count(place_of(attempt.to, way)) == 0;
+        transfers_.push_back(std::make_shared<Transfer>(std::move(attempt), std::move(way)));
         transfers_.back()->start(settings_);
+    }
+
+    bool starts_again(Transfer &transfer) {
+        const Duration left = transfer.deadline() - boot_time();
+        if (!transfer.met_idle_connection() || left <= 0ms) {
+            return false;
+        }
+        Attempt attempt = transfer.attempt();
+        attempt.limit = left;
+        --idle_to_close_;
+        begin(std::move(attempt));
+        return true;
+    }
+
+    void learn(Transfer &transfer, const Response &response) {
+        const Origin &to = transfer.attempt().to;
+        idle_.end(response);
+        if (response.status == 0) {
+            names_.failed(has_named_proxy(to) ? *proxy_ : to, transfer.tried_addresses());
+        } else if (transfer.way().must_connect) {
+            reconnected_.insert(place_of(to, transfer.way()));
+        }
     }
 
     const Settings &settings_;
     Way home_, direct_; // to the server's URL, and to other nodes
+    std::optional<Origin> proxy_;
     std::string proxy_trouble_;
     std::string certificate_pem_;
-    SleepWatch sleep_;
+    Names names_;
+    IdleWatch idle_;
+    int idle_to_close_ = 0;             // at most
+    std::set<std::string> reconnected_; // places whose idle connections are all new
     std::vector<std::shared_ptr<Transfer>> transfers_;
 };
 
