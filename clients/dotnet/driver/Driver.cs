@@ -20,6 +20,10 @@ internal static class Driver
         while (input.ReadLine() is string line)
         {
             JsonNode command = JsonNode.Parse(line)!;
+            if ((string?)command["op"] == "end")
+            {
+                Environment.Exit((string?)command["by"] == "error" ? throw new InvalidOperationException("the application has failed") : 3);
+            }
             new Thread(() => Answer(command)).Start(); // the program ends after the last of them
         }
     }
@@ -118,6 +122,7 @@ internal static class Driver
             Hostname = (string?)command["hostname"],
             LibVersion = (string?)command["lib_version"],
             Separate = (bool?)command["separate"] ?? false,
+            ReturnAtExit = (bool?)command["return_at_exit"] ?? true,
             Timeout = Millis(command["timeout_ms"]),
             AttemptTimeout = Millis(command["attempt_timeout_ms"]),
             GracePeriod = Millis(command["grace_ms"]),
@@ -128,6 +133,14 @@ internal static class Driver
         AddAll(options.Endpoints, command["endpoints"]);
         client = new LicenseClient(options);
         verifier = new TokenVerifier(client);
+        if (!options.ReturnAtExit)
+        {
+            AppDomain.CurrentDomain.ProcessExit += (_, _) =>
+            {
+                Thread.Sleep(TimeSpan.FromSeconds(2)); // the work
+                Client.Dispose();
+            };
+        }
         return new() { ["application"] = client.Application };
     }
 

@@ -6,7 +6,7 @@ namespace CloudLicenses;
 
 /// <summary>
 /// Seats that are kept by heartbeats until they are returned or lost; the garbage collector never returns them.
-/// IDs and counts can change when the lease is checked out again in its grace period.
+/// IDs and counts can change when the lease is regained after an expiry.
 /// </summary>
 public sealed class Lease : IDisposable
 {
@@ -18,6 +18,7 @@ public sealed class Lease : IDisposable
     private readonly LeaseHandle handle;
     private readonly CancellationTokenSource lost = new();
     private readonly object gate = new();
+    private readonly Block block = new();
     private bool disposed;
     private LicenseException? loss;
 
@@ -138,11 +139,18 @@ public sealed class Lease : IDisposable
     /// <summary>Returns the seats, and unlike <see cref="Dispose"/> throws if that fails. It may then be called again.</summary>
     public void Return() => Check(cloudlicenses_lease_return(handle));
 
-    /// <summary>Returns the seats, waiting 3 seconds at most. The client goes on trying in the background.</summary>
+    /// <summary>
+    /// Returns the seats, waiting 3 seconds at most. The client goes on trying in the background. While an exception other than a
+    /// cancellation is passing or being caught, they are returned as crashed.
+    /// </summary>
     public void Dispose()
     {
         lock (gate)
         {
+            if (!disposed && block.IsLeftByError)
+            {
+                cloudlicenses_lease_set_undelivered(handle);
+            }
             Silence();
             NoteLoss();
             disposed = true;
@@ -157,7 +165,7 @@ public sealed class Lease : IDisposable
         Dispose();
     }
 
-    /// <summary>After this, the C library calls back for none of a closed client's leases.</summary>
+    /// <summary>After this, the C library calls back for none of the client's leases.</summary>
     internal static void SilenceAll(LicenseClient client)
     {
         foreach (Lease lease in Watched.Values.Where(lease => lease.client == client))

@@ -14,13 +14,22 @@ public sealed class LicenseClient : IDisposable
     private static bool ending; // guarded by Open
 
     private readonly object closing = new();
+    private readonly Block block = new();
+    private readonly bool returnAtExit;
     private bool closed;
 
     // The C library's own exit handler comes too late: by then a callback could have entered a runtime that is gone.
     static LicenseClient()
     {
-        AppDomain.CurrentDomain.ProcessExit += CloseAll;
-        AppDomain.CurrentDomain.DomainUnload += CloseAll;
+        AppDomain.CurrentDomain.ProcessExit += (_, _) => EndAll(crashed: false);
+        AppDomain.CurrentDomain.DomainUnload += (_, _) => EndAll(crashed: false);
+        AppDomain.CurrentDomain.UnhandledException += (_, unhandled) =>
+        {
+            if (unhandled.IsTerminating)
+            {
+                EndAll(crashed: !Block.IsCancellation(unhandled.ExceptionObject));
+            }
+        };
     }
 
     /// <summary>Checks the options and starts the thread that sends heartbeats. Sends nothing.</summary>
@@ -36,6 +45,7 @@ public sealed class LicenseClient : IDisposable
         options.CopyTo(wishes);
         Check(cloudlicenses_client_new(wishes, out ClientHandle handle));
         Handle = handle;
+        returnAtExit = options.ReturnAtExit;
         Application = Text(cloudlicenses_client_application(handle));
         lock (Open)
         {
@@ -147,8 +157,31 @@ public sealed class LicenseClient : IDisposable
     public void ReturnBorrowed(string? productId = null) =>
         Check(cloudlicenses_return_borrowed(Handle, Utf8(productId, nameof(productId))));
 
-    /// <summary>Returns all seats but borrowed ones, waiting 3 seconds at most, and ends calls of other threads.</summary>
+    /// <summary>
+    /// Returns all seats but borrowed ones, waiting 3 seconds at most, and ends calls of other threads. While an exception other than a
+    /// cancellation is passing or being caught, they are returned as crashed.
+    /// </summary>
     public void Dispose()
+    {
+        if (block.IsLeftByError)
+        {
+            SetCrashed();
+        }
+        Close();
+    }
+
+    private void SetCrashed()
+    {
+        lock (closing)
+        {
+            if (!closed)
+            {
+                cloudlicenses_client_set_crashed(Handle);
+            }
+        }
+    }
+
+    private void Close()
     {
         lock (closing)
         {
@@ -176,7 +209,7 @@ public sealed class LicenseClient : IDisposable
         }
     }
 
-    private static void CloseAll(object? sender, EventArgs arguments)
+    private static void EndAll(bool crashed)
     {
         LicenseClient[] clients;
         lock (Open)
@@ -186,7 +219,18 @@ public sealed class LicenseClient : IDisposable
         }
         foreach (LicenseClient client in clients)
         {
-            client.Dispose();
+            if (crashed)
+            {
+                client.SetCrashed();
+            }
+            if (client.returnAtExit)
+            {
+                client.Close();
+            }
+            else
+            {
+                Lease.SilenceAll(client);
+            }
         }
     }
 }

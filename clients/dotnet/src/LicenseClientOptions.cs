@@ -77,6 +77,9 @@ public sealed class LicenseClientOptions
     /// <summary>Sends each call by itself. Otherwise concurrent calls share a request.</summary>
     public bool Separate { get; set; }
 
+    /// <summary>False keeps the seats while the program ends, until it disposes of the client.</summary>
+    public bool ReturnAtExit { get; set; } = true;
+
     internal void CopyTo(OptionsHandle options)
     {
         if (RootKey?.Length == 0) // which the C library would take for none
@@ -102,6 +105,7 @@ public sealed class LicenseClientOptions
         cloudlicenses_options_set_timeout_ms(options, Millis(Timeout));
         cloudlicenses_options_set_attempt_timeout_ms(options, Millis(AttemptTimeout));
         cloudlicenses_options_set_separate(options, Separate ? 1 : 0);
+        cloudlicenses_options_set_return_at_exit(options, ReturnAtExit ? 1 : 0);
         foreach (string endpoint in Endpoints)
         {
             cloudlicenses_options_add_endpoint(options, Utf8(endpoint, nameof(Endpoints)));

@@ -103,6 +103,8 @@ internal static class Native
     internal static extern void cloudlicenses_options_set_attempt_timeout_ms(OptionsHandle options, long ms);
     [DllImport(Library, CallingConvention = Cdecl)]
     internal static extern void cloudlicenses_options_set_separate(OptionsHandle options, int separate);
+    [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern void cloudlicenses_options_set_return_at_exit(OptionsHandle options, int returns);
 
     // Clients
     [DllImport(Library, CallingConvention = Cdecl)]
@@ -111,6 +113,8 @@ internal static class Native
     internal static extern IntPtr cloudlicenses_client_application(ClientHandle client);
     [DllImport(Library, CallingConvention = Cdecl)]
     internal static extern void cloudlicenses_client_close(ClientHandle client);
+    [DllImport(Library, CallingConvention = Cdecl)]
+    internal static extern void cloudlicenses_client_set_crashed(ClientHandle client);
     [DllImport(Library, CallingConvention = Cdecl)]
     internal static extern void cloudlicenses_client_free(IntPtr client);
 

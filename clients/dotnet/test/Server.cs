@@ -28,12 +28,12 @@ internal sealed class Server : IDisposable
 
     public string Folder => folder.FullName;
 
-    public static LicenseClient Connect(string url, string folder) =>
-        new(new() { ServerUrl = url, ApiKey = "clsk_test", ProductId = "cad", LeaseDir = folder, Separate = true });
+    public static LicenseClient Connect(string url, string folder, bool returnAtExit = true) =>
+        new(new() { ServerUrl = url, ApiKey = "clsk_test", ProductId = "cad", LeaseDir = folder, Separate = true, ReturnAtExit = returnAtExit });
 
     public LicenseClient Connect() => Connect(Url, Folder);
 
-    /// <summary>Counts "checkout", "heartbeat", "return" or "leave".</summary>
+    /// <summary>Counts "checkout", "heartbeat", "return", "crash" or "leave".</summary>
     public int Count(string operation) => seen.Count(name => name == operation);
 
     public void Dispose()
@@ -70,7 +70,7 @@ internal sealed class Server : IDisposable
                 await reader.ReadBlockAsync(body);
             }
             string operation = start[0] == "DELETE" ? "leave" : start[1].Split('/')[^1];
-            seen.Enqueue(operation);
+            seen.Enqueue(new string(body).Contains("\"crashed\"") ? "crash" : operation);
             (int status, string reply) = await Answer(operation, Encoding.Latin1.GetBytes(body));
             await connection.GetStream().WriteAsync(Encoding.UTF8.GetBytes(
                 $"HTTP/1.1 {status} -\r\nConnection: close\r\nContent-Length: {Encoding.UTF8.GetByteCount(reply)}\r\n\r\n{reply}"));

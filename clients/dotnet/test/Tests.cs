@@ -11,13 +11,14 @@ internal static class Tests
     [
         CollectionKeepsSeatsAndCallbacks, CollectionInTheQueue, DisposeFromTheLoss, DisposeFromTheQueue, ExceptionFromTheQueue,
         CancelingAWait, CancelingReturnsALateGrant, DisposedLease, Strings, FingerprintOfTheEntryAssembly, ExitFromACallback, MissingLibrary,
+        AnErrorThatLeavesUsingIsACrash, CancellationsAndCaughtErrorsAreNone, UnhandledInsideUsing, UnhandledWithOwnReturn,
     ];
 
     private static async Task<int> Main(string[] arguments)
     {
-        if (arguments is [string url, string folder])
+        if (arguments is [string url, string folder, string end])
         {
-            return Child(url, folder);
+            return Child(url, folder, end);
         }
         int failures = 0;
         foreach (Func<Server, Task> test in All)
@@ -128,7 +129,7 @@ internal static class Tests
         stop.Cancel();
         await Throws<OperationCanceledException>(() => call.GetAwaiter().GetResult());
         grant.SetResult();
-        await Until(() => server.Count("return") == 1);
+        await Until(() => server.Count("crash") == 1);
     }
 
     private static async Task DisposedLease(Server server)
@@ -172,12 +173,74 @@ internal static class Tests
         Equal((1, "license client: cannot load the native library. Copy runtimes/linux-x64/native/libcloudlicenses.so"), (code, output.Split(" from ")[0]));
     }
 
-    private static int Child(string url, string folder)
+    private static async Task AnErrorThatLeavesUsingIsACrash(Server server)
+    {
+        using LicenseClient client = server.Connect();
+        await Throws<FormatException>(() => Work(client.Checkout(new("alice")), new FormatException()).GetAwaiter().GetResult());
+        await Until(() => server.Count("crash") == 1);
+        client.Checkout(new("alice"));
+        await Throws<FormatException>(() => Work(client, new FormatException()).GetAwaiter().GetResult());
+        await Until(() => server.Count("crash") == 2);
+    }
+
+    private static async Task CancellationsAndCaughtErrorsAreNone(Server server)
+    {
+        using LicenseClient client = server.Connect();
+        await Throws<OperationCanceledException>(() => Work(client.Checkout(new("alice")), new OperationCanceledException()).GetAwaiter().GetResult());
+        using (client.Checkout(new("alice")))
+        {
+            try
+            {
+                throw new FormatException();
+            }
+            catch (FormatException)
+            {
+                using LicenseClient other = server.Connect();
+                other.Checkout(new("bob"));
+            }
+        }
+        await Until(() => server.Count("return") + server.Count("crash") == 3);
+        Equal(0, server.Count("crash"));
+    }
+
+    private static async Task<object> Work(IDisposable held, Exception error)
+    {
+        using (held)
+        {
+            await Task.Yield();
+            return await Task.FromException<object>(error);
+        }
+    }
+
+    private static async Task UnhandledInsideUsing(Server server)
+    {
+        Equal((134, "held: False"), await RunChild(server, withLibrary: true, end: "error"));
+        Equal((1, 0), (server.Count("crash"), server.Count("return")));
+    }
+
+    private static async Task UnhandledWithOwnReturn(Server server)
+    {
+        Equal((134, "held: True"), await RunChild(server, withLibrary: true, end: "own return"));
+        Equal((1, 0), (server.Count("crash"), server.Count("return")));
+    }
+
+    private static int Child(string url, string folder, string end)
     {
         try
         {
-            LicenseClient client = Server.Connect(url, folder);
-            client.Checkout(new("alice"));
+            using LicenseClient client = Server.Connect(url, folder, returnAtExit: end != "own return");
+            using Lease lease = client.Checkout(new("alice"));
+            if (end != "exit")
+            {
+                AppDomain.CurrentDomain.UnhandledException += (_, _) =>
+                {
+                    Console.Write($"held: {lease.IsHeld}");
+                    client.Dispose();
+                };
+                var thread = new Thread(() => throw new FormatException());
+                thread.Start();
+                thread.Join();
+            }
             client.Checkout(Queued(_ => Environment.Exit(7)));
         }
         catch (ConfigException error)
@@ -187,9 +250,14 @@ internal static class Tests
         return 1;
     }
 
-    private static async Task<(int, string)> RunChild(Server server, bool withLibrary)
+    private static async Task<(int, string)> RunChild(Server server, bool withLibrary, string end = "exit")
     {
-        var start = new ProcessStartInfo(Environment.ProcessPath!, [typeof(Tests).Assembly.Location, server.Url, server.Folder]) { RedirectStandardOutput = true };
+        var start = new ProcessStartInfo(Environment.ProcessPath!, [typeof(Tests).Assembly.Location, server.Url, server.Folder, end])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            WorkingDirectory = server.Folder, // for a core dump
+        };
         if (!withLibrary)
         {
             start.Environment.Remove("LD_LIBRARY_PATH");
