@@ -3,16 +3,25 @@
 from __future__ import annotations
 
 import asyncio
+import atexit
 import ctypes
 import itertools
 import json
 import os
+import signal
 import sys
 import threading
+import time
 import warnings
+from collections.abc import Callable
+from contextlib import ExitStack
 from typing import Any
 
-import cloudlicenses as cl
+# Before the import, so that this handler runs after the library's.
+shutdown = ExitStack()
+atexit.register(shutdown.close)
+
+import cloudlicenses as cl  # noqa: E402
 
 Json = dict[str, Any]
 
@@ -114,6 +123,20 @@ def lost(command: Json, lease: cl.Lease | cl.AsyncLease) -> None:
     say({"lost": command["id"], "error": describe(lease.error)})
 
 
+def end(by: str) -> None:
+    if by == "error":
+        raise RuntimeError("the application has a bug")
+    if by == "status":
+        sys.exit(3)
+    signal.raise_signal(signal.SIGINT)
+
+
+def at_exit(given: Json, close: Callable[[], object]) -> None:
+    if given.get("return_at_exit") is False:
+        shutdown.callback(close)
+        shutdown.callback(time.sleep, 2)
+
+
 class Blocking:
     client: cl.LicenseClient
 
@@ -123,7 +146,10 @@ class Blocking:
 
     def main(self) -> None:
         for line in sys.stdin.buffer:
-            threading.Thread(target=self.answer, args=[json.loads(line)], daemon=True).start()
+            command = json.loads(line)
+            if command["op"] == "end":
+                end(command["by"])
+            threading.Thread(target=self.answer, args=[command], daemon=True).start()
 
     def answer(self, command: Json) -> None:
         self.threads[command["id"]] = threading.get_ident()
@@ -136,6 +162,7 @@ class Blocking:
         op = command["op"]
         if op == "open":
             self.client = cl.LicenseClient(**given)
+            at_exit(given, self.client.close)
             return {"application": str(self.client.application)}
         if op == "checkout":
             tickets: list[cl.Ticket] = []
@@ -181,6 +208,9 @@ class Asyncio:
     async def main(self) -> None:
         while line := await asyncio.to_thread(sys.stdin.buffer.readline):
             command = json.loads(line)
+            if command["op"] == "end":
+                end(command["by"])
+                await asyncio.Event().wait()  # for the cancellation that Ctrl-C causes
             self.tasks[command["id"]] = asyncio.create_task(self.answer(command))
 
     async def answer(self, command: Json) -> None:
@@ -193,6 +223,7 @@ class Asyncio:
         op = command["op"]
         if op == "open":
             self.client = cl.AsyncLicenseClient(**given)
+            at_exit(given, lambda: asyncio.run(self.client.aclose()))
             return {"application": str(self.client.application)}
         if op == "checkout":
             tickets: list[cl.Ticket] = []
@@ -230,6 +261,7 @@ class Asyncio:
 
 
 if __name__ == "__main__":
+    signal.signal(signal.SIGINT, signal.default_int_handler)  # a background job ignores it
     if sys.argv[1:] == ["driver-async"]:
         asyncio.run(Asyncio().main())
     else:

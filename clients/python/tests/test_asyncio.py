@@ -44,9 +44,9 @@ def test_heartbeats_go_on_while_the_loop_is_blocked(server):
         reported = asyncio.Queue()
         lease = await client.checkout(user="alice", on_lost=reported.put)
         until(lambda: len(server.seen("heartbeat")) > 2)
-        server.live.clear()
+        server.refuse["heartbeat"] = (410, "lease_released")
         assert await reported.get() is lease
-        assert isinstance(await lease.wait_lost(), cl.LeaseExpiredError)
+        assert isinstance(await lease.wait_lost(), cl.LeaseReleasedError)
 
     server.interval = 0.02
     run(scenario)

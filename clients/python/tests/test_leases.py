@@ -70,12 +70,12 @@ def test_a_dropped_client_keeps_its_lease_and_then_ends(server):
     beats = len(server.seen("heartbeat"))
     until(lambda: len(server.seen("heartbeat")) > beats + 2)
     assert not closed.done()
-    server.live.clear()
+    server.refuse["heartbeat"] = (410, "lease_released")
     closed.result(PATIENCE)
 
 
 def test_a_lease_that_expired_in_sleep_is_checked_out_again(server, connect, sleep_machine):
-    client = connect(grace_period=60)
+    client = connect()
     lease = client.checkout(user="alice")
     server.live.clear()
     sleep_machine(3600)
@@ -88,7 +88,7 @@ def test_a_lease_that_expired_in_sleep_is_checked_out_again(server, connect, sle
 def test_on_lost_may_call_the_client(server, connect, sleep_machine):
     client, leases = connect(), queue.SimpleQueue()
     client.checkout(user="alice", on_lost=lambda lost: leases.put(client.checkout(lost.user)))
-    server.live.clear()
+    server.refuse["heartbeat"] = (410, "lease_released")
     sleep_machine(3600)
     assert leases.get(timeout=PATIENCE).id == "lease-2"
 
@@ -125,7 +125,7 @@ def test_a_finalizer_on_the_worker_may_return_a_seat(server, connect, end):
     client = connect()
     lease = client.checkout(user="alice")
     finalizer = {
-        "scope": lease.__exit__,
+        "scope": lambda: lease.__exit__(None, None, None),
         "lease": lease.return_license,
         "id": lambda: client.return_license(lease.id),
         "client": client.close,

@@ -1,4 +1,4 @@
-"""What happens at exit, at a fork and on Ctrl-C."""
+"""What happens at exit, in a crash, at a fork and on Ctrl-C."""
 
 import contextlib
 import os
@@ -8,6 +8,7 @@ import sys
 import textwrap
 from pathlib import Path
 
+import pytest
 from fake import PATIENCE, until
 
 import cloudlicenses as cl
@@ -20,9 +21,9 @@ client = LicenseClient(product_id="cad")
 
 
 @contextlib.contextmanager
-def program(code):
+def program(code, start=START, flags=()):
     with subprocess.Popen(
-        [sys.executable, "-W", "ignore:This process", "-c", START + textwrap.dedent(code)],
+        [sys.executable, *flags, "-W", "ignore:This process", "-c", start + textwrap.dedent(code)],
         env={**os.environ, "PYTHONPATH": str(Path(cl.__file__).parent.parent)},
         stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
@@ -48,6 +49,75 @@ def test_the_end_returns_seats_though_a_name_must_be_resolved(server):
     """) as process:
         assert output(process) == ""
     assert server.seen("return") == [{"lease_id": "lease-1"}]
+
+
+@pytest.mark.parametrize(
+    ("end", "status", "crashed"),
+    [
+        ("1 / 0", 1, True),
+        ("sys.excepthook = lambda *_: sys.exit(5); 1 / 0", 5, True),
+        ("import asyncio; asyncio.run(asyncio.to_thread(int, 'x'))", 1, True),
+        ("sys.exit('No input')", 1, None),
+        ("import threading; threading.Thread(target=lambda: 1 / 0).start()", 0, None),
+        ("import code; code.InteractiveInterpreter().runsource('1 / 0')", 0, None),
+    ],
+)
+def test_only_an_error_that_ends_the_program_is_a_crash(server, end, status, crashed):
+    with program(f"client.checkout('alice'); {end}") as process:
+        output(process)
+        assert process.returncode == status
+    assert [body.get("crashed") for body in server.seen("return")] == [crashed]
+
+
+def test_an_interactive_session_outlives_its_errors(server):
+    with program("client.checkout('alice')", flags=["-i"]) as process:
+        assert "ZeroDivisionError" in process.communicate("1 / 0\n", PATIENCE)[0]
+    assert server.seen("return") == [{"lease_id": "lease-1"}]
+
+
+@pytest.mark.parametrize(("end", "crashed"), [("pass", None), ("1 / 0", True)])
+def test_an_early_exit_handler_keeps_its_seat_until_it_closes(server, end, crashed):
+    server.interval = 0.05
+    code = f"""
+        import atexit, socket, sys, threading
+
+        @atexit.register
+        def shut_down():
+            print("shutting down", flush=True)
+            lost.wait()
+            client.close()
+
+        from cloudlicenses import LicenseClient
+        lost, resolve = threading.Event(), socket.getaddrinfo
+        socket.getaddrinfo = lambda host, *args, **more: resolve("127.0.0.1", *args, **more)
+        url = "http://acme.invalid:{server.server_port}"
+        client = LicenseClient(url, product_id="cad", return_at_exit=False)
+        client.checkout("alice")
+        client.checkout("bob", on_lost=lambda _: lost.set())
+        {end}
+    """
+    with program(code, start="") as process:
+        assert "shutting down\n" in process.stdout
+        beats = len(server.seen("heartbeat"))
+        until(lambda: len(server.seen("heartbeat")) > beats + 4)
+        server.refuse["checkout"] = (409, "license_unavailable")
+        server.live.remove("lease-2")
+        assert output(process) == ""
+    assert [body.get("crashed") for body in server.seen("return")] == [crashed]
+    assert not server.live
+
+
+def test_a_finalizer_after_the_exit_handlers_waits_for_nothing(server):
+    with program("""
+        def work():
+            with LicenseClient(product_id="cad", return_at_exit=False) as own, own.checkout("al"):
+                yield
+
+        unfinished = work()
+        next(unfinished)
+    """) as process:
+        assert output(process) == ""
+    assert server.live == {"lease-1"}
 
 
 def test_children_return_their_own_seats_only(server):

@@ -3,6 +3,7 @@
 import asyncio
 import os
 import selectors
+import sys
 import time
 
 import pytest
@@ -28,6 +29,8 @@ class Laptop(selectors.SelectSelector):
         self.network = "up"  # or "down", "hanging", or the code of a refusal
         self.expired = False
         self.sent = []
+        self.replacements = []  # (when, call)
+        self.problems = []  # the answers to the next of those
         self.loop = asyncio.SelectorEventLoop(self)
 
     def select(self, timeout):
@@ -58,6 +61,10 @@ class Laptop(selectors.SelectSelector):
         await asyncio.sleep(min(limit, 7 if network == "hanging" else 0.1))
         if network in ("down", "hanging"):
             return _wire.Failure(OSError(network), final=network == "down")
+        if (call.key or "").startswith("replaces:"):
+            self.replacements.append((sent.wall, call))
+            if self.problems:
+                return _wire.Failure.refused(self.problems.pop(0))
         if network != "up" or (self.expired and not call.key):
             code = "lease_expired" if network == "up" else network
             return _wire.Failure.refused(_wire.parse_problem(410, {"code": code}))
@@ -89,8 +96,9 @@ def lapses_after(laptop, lease, seconds):
 
 @pytest.mark.parametrize("network", ["down", "hanging", "ip_not_allowed"])
 @pytest.mark.parametrize("late", [0, 12, 100])
-def test_the_network_may_be_late_each_morning(laptop, network, late):
-    lease = laptop.check_out(HOUR)
+@pytest.mark.parametrize("grace", [0, HOUR])
+def test_the_network_may_be_late_each_morning(laptop, network, late, grace):
+    lease = laptop.check_out(grace)
     for _ in range(3):
         old, laptop.network, laptop.expired = lease.id, network, True
         laptop.sleep(NIGHT)
@@ -103,7 +111,7 @@ def test_the_network_may_be_late_each_morning(laptop, network, late):
 @pytest.mark.parametrize("network", ["down", "hanging"])
 @pytest.mark.parametrize(
     ("grace", "asleep", "left"),
-    [(HOUR, NIGHT, 120), (30, NIGHT, 30), (0, NIGHT, 7), (HOUR, HOUR, TTL)],
+    [(HOUR, NIGHT, 120), (30, NIGHT, 120), (0, NIGHT, 120), (HOUR, HOUR, TTL)],
 )
 def test_the_network_never_returns(laptop, network, grace, asleep, left):
     lease, laptop.network = laptop.check_out(grace), network
@@ -175,4 +183,39 @@ def test_replacements_that_have_all_ended_keep_no_lease(laptop, monkeypatch):
     ended = lease._held.grant._replace(ended=cl.LeaseExpiredError())
     monkeypatch.setattr(_wire, "parse_grant", lambda _: ended)
     laptop.sleep(NIGHT)
-    lapses_after(laptop, lease, 10)
+    lapses_after(laptop, lease, 120)
+
+
+def test_a_computation_may_take_the_gil_just_after_a_look_at_the_clocks(laptop, monkeypatch):
+    def awake(alarm, look=_clock.Alarm.awake):
+        seconds = look(alarm)
+        if sys._getframe(1).f_code.co_name == "_left" and not laptop.replacements:
+            laptop.now += 0 if laptop.expired else TTL + 10
+            laptop.expired = True
+        return seconds
+
+    lease = laptop.check_out(0)
+    monkeypatch.setattr(_clock.Alarm, "awake", awake)
+    laptop.work(2 * TTL)
+    assert (lease.active, len(laptop.replacements)) == (True, 1)
+
+
+@pytest.mark.parametrize(("status", "code"), [(429, "rate_limited"), (500, "internal")])
+def test_a_replacement_waits_as_long_as_it_is_asked_to(laptop, status, code):
+    lease, laptop.expired = laptop.check_out(0), True
+    laptop.problems = [_wire.parse_problem(status, {"code": code}, after=60)]
+    laptop.work(TTL)
+    (first_at, first), (second_at, second) = laptop.replacements
+    assert round(second_at - first_at) == 60
+    assert (second.key, second.body) == (first.key, first.body)
+    assert lease.active
+
+
+def test_overage_that_is_declined_twice_is_a_loss(laptop):
+    lease, laptop.expired = laptop.check_out(HOUR), True
+    laptop.problems = [_wire.parse_problem(409, {"code": "overage_declined"})] * 2
+    laptop.work(TTL / 2)
+    (_, free), (_, paid) = laptop.replacements
+    assert (free.request().get("regain"), paid.request().get("regain")) == (True, None)
+    assert free.key != paid.key
+    assert isinstance(lease.error, cl.OverageDeclinedError)

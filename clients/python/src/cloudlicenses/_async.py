@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from ._base import BaseClient
 from ._baselease import BaseBorrowedSeat, BaseLease
+from ._crash import is_crash
 from ._errors import ClientClosedError, LicenseError
 from ._held import Checkout
 from ._proof import Trust
@@ -32,9 +33,9 @@ class AsyncLease(BaseLease):
         self._check()
         return self
 
-    async def __aexit__(self, *_: object) -> None:
+    async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         with contextlib.suppress(ClientClosedError):
-            await bridge(self._leave())
+            await bridge(self._leave(error))
 
     async def return_license(self) -> None:
         """See Lease.return_license."""
@@ -84,8 +85,8 @@ class AsyncCheckout(Coroutine[Any, Any, AsyncLease]):
         self._lease = await self._coroutine
         return await self._lease.__aenter__()
 
-    async def __aexit__(self, *details: object) -> None:
-        await self._lease.__aexit__(*details)
+    async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        await self._lease.__aexit__(kind, error, traceback)
 
 
 class AsyncLicenseClient(BaseClient):
@@ -94,8 +95,9 @@ class AsyncLicenseClient(BaseClient):
     async def __aenter__(self) -> Self:
         return self
 
-    async def __aexit__(self, *_: object) -> None:
-        await self.aclose()
+    async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        closed = self._session.close(crashed=is_crash(error))
+        await asyncio.wait([bridge(closed)], timeout=CLOSE_LIMIT)
 
     def checkout(
         self,

@@ -52,6 +52,7 @@ class BaseClient:
         separate: bool = False,
         timeout: float = 30,
         attempt_timeout: float = 7,
+        return_at_exit: bool = True,
     ) -> None:
         """Checks the options, and raises ConfigError for a bad one. Nothing is sent yet.
 
@@ -77,6 +78,8 @@ class BaseClient:
             separate: Sends each call by itself, not together with concurrent ones.
             timeout: Seconds for a call with all its retries.
             attempt_timeout: Seconds for one attempt.
+            return_at_exit: If False, heartbeats go on through the program's exit handlers, one of
+                which must close the client.
         """
         server_url, key = _config.complete(server_url, api_key, optional_path(config_file))
         homes = _settings.homes(server_url, endpoints)
@@ -114,6 +117,7 @@ class BaseClient:
             timeout=seconds("timeout", timeout),
             attempt_timeout=seconds("attempt_timeout", attempt_timeout),
             grace_period=seconds("grace_period", grace_period, zero=True),
+            return_at_exit=return_at_exit,
         )
         self._session = Session(settings)
 

@@ -9,6 +9,7 @@ from collections.abc import Callable, Mapping
 from concurrent.futures import Future
 from datetime import datetime
 
+from ._crash import is_crash
 from ._errors import ClientClosedError, LicenseError
 from ._held import Held
 from ._proof import Proof, Trust
@@ -174,11 +175,12 @@ class BaseLease:
             return finished()
         return self._session.submit(lambda worker: worker.keeper.give_back(held))
 
-    def _leave(self) -> Future[None]:
+    def _leave(self, error: BaseException | None) -> Future[None]:
         held = self._held
         if held.returned or held.pid != os.getpid():
             return finished()
-        return self._session.submit(lambda worker: worker.keeper.leave(held))
+        crashed = is_crash(error)
+        return self._session.submit(lambda worker: worker.keeper.leave(held, crashed=crashed))
 
 
 class BaseBorrowedSeat:

@@ -200,4 +200,5 @@ class Caller:
         for waiter in group:
             # What is final for a batch need not be for its calls: each asks for itself.
             waiter.call.alone |= outcome.final
-            waiter.settle(outcome._replace(final=False, at_once=outcome.at_once or outcome.final))
+            at_once = outcome.at_once or (outcome.final and not outcome.after)
+            waiter.settle(outcome._replace(final=False, at_once=at_once))

@@ -37,7 +37,10 @@ class Moment(NamedTuple):
         return cls(time.monotonic(), wall())
 
     def age(self) -> float:
-        return max(time.monotonic() - self.monotonic, wall() - self.wall)
+        return Moment.now().since(self)
+
+    def since(self, earlier: Moment) -> float:
+        return max(self.monotonic - earlier.monotonic, self.wall - earlier.wall)
 
 
 class Alarm:
@@ -47,7 +50,7 @@ class Alarm:
         self.woke: Moment | None = None
         self._on_waking = on_waking
         self._awake = 0.0
-        self._looked = Moment.now()
+        self.looked = Moment.now()
         self._users = 0
         self._timer: asyncio.TimerHandle | None = None
 
@@ -55,7 +58,7 @@ class Alarm:
         # A client without leases needs no timer.
         self._users += 1
         if self._timer is None:
-            self._looked = Moment.now()
+            self.looked = Moment.now()
             self._tick()
 
     def __exit__(self, *_: object) -> None:
@@ -63,8 +66,8 @@ class Alarm:
 
     def awake(self) -> float:
         """Looks at the clocks, and returns the seconds on one that stops in every sleep."""
-        before, now = self._looked, Moment.now()
-        gap, self._looked = max(now.monotonic - before.monotonic, now.wall - before.wall), now
+        now = Moment.now()
+        gap, self.looked = now.since(self.looked), now
         if gap > _SLEEP_GAP:
             self._on_waking(gap)
             gap, self.woke = _LOOK_EVERY, now

@@ -40,6 +40,7 @@ class Held:
         self.idle = False
         self.bell = asyncio.get_running_loop().create_future()  # rung for a heartbeat at once
         self.error: LicenseError | None = None
+        self.crashed = False  # an error has left its block, or that of its client
         self.returned = False
         self.active = True
         self.ended: Future[LicenseError | None] = Future()

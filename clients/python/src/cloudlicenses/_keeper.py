@@ -14,7 +14,14 @@ from typing import Any, TypeVar
 from . import _proxy, _wire
 from ._calls import Caller
 from ._clock import Alarm, Moment, between, ring
-from ._codes import LeaseExpiredError, LeaseNotFoundError, LeaseReleasedError, LicenseNotActiveError
+from ._codes import (
+    LeaseExpiredError,
+    LeaseNotFoundError,
+    LeaseReleasedError,
+    LicenseNotActiveError,
+    OverageDeclinedError,
+)
+from ._crash import program_has_crashed
 from ._errors import (
     ClientClosedError,
     LeaseLapsedError,
@@ -39,7 +46,7 @@ GONE = (LeaseExpiredError, LeaseReleasedError, LeaseNotFoundError)
 _LEFTOVER_LIMIT = 2.0
 _REJECT_LIMIT = 2.0
 _LONGEST_BEAT_PAUSE = 15.0
-_LONGEST_WAKING = 120.0
+_WAKING = 120.0
 # Heartbeats are sent at so many moments of their interval, so that those of many leases gather.
 _BEAT_MOMENTS = 64
 
@@ -68,11 +75,12 @@ class Keeper:
     def in_use(self) -> bool:
         return bool(self.held or self.jobs or self.seats.held)
 
-    async def close(self) -> None:
+    async def close(self, *, crashed: bool) -> None:
         self._closing = True
         for checkout in self._pending:
             checkout.stop()
         for held in [*dict.fromkeys(self.held.values()), *self.seats.held]:
+            held.crashed |= crashed
             self._start_return(held)
         deadline = time.monotonic() + FAREWELL
         while self.jobs and (left := deadline - time.monotonic()) > 0:
@@ -130,8 +138,9 @@ class Keeper:
     async def give_back(self, held: Held) -> None:
         await asyncio.shield(self._start_return(held))
 
-    async def leave(self, held: Held) -> None:
+    async def leave(self, held: Held, *, crashed: bool) -> None:
         """Ends a lease's scope. If the server is slow, the return goes on in the background."""
+        held.crashed |= crashed
         if not isinstance(held.error, GONE):
             await asyncio.wait([self._start_return(held)], timeout=FAREWELL)
 
@@ -212,12 +221,12 @@ class Keeper:
     def _left(self, held: Held) -> float:
         """Returns the seconds until a lease lapses."""
         awake = self._alarm.awake() - held.extended_awake
-        grace = self._settings.grace_period
-        life = held.grant.ttl + (0 if held.refused else grace)
-        left = life - held.extended.age()
+        # Not a new reading: a computation may take the GIL just here, and the alarm wouldn't know.
+        now = self._alarm.looked
+        life = held.grant.ttl + (0 if held.refused else self._settings.grace_period)
+        left = life - now.since(held.extended)
         if self._alarm.woke is not None:
-            waking = max(min(grace, _LONGEST_WAKING), self._settings.attempt_timeout)
-            left = max(left, waking - self._alarm.woke.age())
+            left = max(left, _WAKING - now.since(self._alarm.woke))
         return min(life - awake, left)
 
     def _wake(self, gap: float) -> None:
@@ -266,6 +275,8 @@ class Keeper:
             return min(between(0.8 * interval, interval), left + 0.01)
         if isinstance(failure, LicenseNotActiveError):
             return min(interval / 4, left + 0.01)
+        if held.renewal is not None and (asked := _retry_after(failure)):
+            return min(asked, left + 0.01)
         most = min(interval / 2, _LONGEST_BEAT_PAUSE)
         return min(between(most / 2, most), left / 2 if left > 0.2 else left)
 
@@ -295,12 +306,21 @@ class Keeper:
         return self._until_beat(held)
 
     def _gone(self, held: Held, error: RefusalError) -> None:
-        if self._settings.grace_period == 0 or isinstance(error, LeaseReleasedError):
+        if isinstance(error, LeaseReleasedError):
             self._lose(held, error)
-            return
-        fresh = nonce(self._settings.root)
-        held.renewal = _wire.renewal_call(held.request, held.grant, fresh, waited=held.waited)
+        else:
+            self._replace(held, regain=True)
+
+    def _replace(self, held: Held, *, regain: bool) -> None:
+        more = nonce(self._settings.root) | ({"regain": True} if regain else {})
+        held.renewal = _wire.renewal_call(held.request, held.grant, more, waited=held.waited)
         held.renewal_asked = Moment.now(), self._alarm.awake()
+
+    def _may_buy(self, declined: Call[Grant]) -> bool:
+        """Whether a paid checkout follows a replacement that has got overage_declined."""
+        request = declined.request()
+        allowed = request.get("allow_overage") is not False
+        return self._settings.grace_period > 0 and allowed and "regain" in request
 
     async def _renew(self, held: Held, call: Call[Grant], limit: float) -> float:
         try:
@@ -308,7 +328,10 @@ class Keeper:
         except RefusalError as error:
             if not _is_refusal(error):
                 raise
-            self._lose(held, error)
+            if isinstance(error, OverageDeclinedError) and self._may_buy(call):
+                self._replace(held, regain=False)
+            else:
+                self._lose(held, error)
             return 0
         if answer.value.ended is not None:
             self._gone(held, answer.value.ended)
@@ -362,7 +385,8 @@ class Keeper:
             await asyncio.wait([held.beating])  # as it ends, it notes whether the checkout was sent
         if held.renewal is None or await self._settle_renewal(held, held.renewal):
             # If no caller has got it, the next checkout is to continue its use.
-            call = _wire.return_call(held.grant.id, crashed=held.holders == 0)
+            crashed = held.holders == 0 or held.crashed or program_has_crashed()
+            call = _wire.return_call(held.grant.id, crashed=crashed)
             try:
                 await self._caller.perform(call, self._settings.timeout)
             except GONE as error:
@@ -421,7 +445,13 @@ class Keeper:
 
 def _is_refusal(error: RefusalError) -> bool:
     """Whether the server has said no, as opposed to having failed or not being reached."""
-    return 400 <= error.status < 500 and bool(error.code) and not error.retryable
+    passing = error.retryable or error.status == 429
+    return 400 <= error.status < 500 and bool(error.code) and not passing
+
+
+def _retry_after(failure: Exception) -> float:
+    cause = failure if isinstance(failure, RefusalError) else failure.__cause__
+    return cause.retry_after if isinstance(cause, (RefusalError, _proxy.ProxyError)) else 0
 
 
 def _note_refusal(held: Held, error: LicenseError) -> None:

@@ -39,6 +39,7 @@ class Settings:
     timeout: float
     attempt_timeout: float
     grace_period: float
+    return_at_exit: bool
 
 
 def optional_path(value: str | os.PathLike[str] | None, variable: str = "") -> str | None:

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from ._base import BaseClient
 from ._baselease import BaseBorrowedSeat, BaseLease
+from ._crash import is_crash
 from ._errors import ClientClosedError, LicenseError
 from ._held import log
 from ._proof import Trust
@@ -70,6 +71,9 @@ class _Notifier:
 
     def call(self, callback: Callable[[], object]) -> None:
         self._queue.put(callback)
+        self.start()
+
+    def start(self) -> None:
         if self._unstarted.acquire(blocking=False):
             try:
                 threading.Thread(target=self._run, name="cloudlicenses-lost", daemon=True).start()
@@ -92,16 +96,17 @@ if sys.platform != "win32":
 class Lease(BaseLease):
     """Seats that are kept by heartbeats until they are returned or lost.
 
-    The end of a ``with`` block returns them. It waits 3 s at most, and raises nothing.
+    The end of a ``with`` block returns them, as crashed if an error leaves it. It waits 3 s at
+    most, and raises nothing.
     """
 
     def __enter__(self) -> Self:
         self._check()
         return self
 
-    def __exit__(self, *_: object) -> None:
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         with contextlib.suppress(ClientClosedError):
-            _returned(self._leave())
+            _returned(self._leave(error))
 
     def return_license(self) -> None:
         """Stops the heartbeats and returns the seats. Once that is done, it does nothing.
@@ -136,8 +141,8 @@ class LicenseClient(BaseClient):
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(self, *_: object) -> None:
-        self.close()
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        _wait(self._session.close(crashed=is_crash(error)), CLOSE_LIMIT)
 
     def checkout(
         self,
@@ -212,6 +217,8 @@ class LicenseClient(BaseClient):
             lease = Lease(self._session, *_result(granted))
             if on_lost is not None:
                 lease._when_lost(lambda: _notifier.call(lambda: on_lost(lease)))
+                if not self._session.settings.return_at_exit:
+                    _notifier.start()  # Python 3.12 starts no threads at exit
             return lease
 
     def return_license(self, lease_id: str) -> None:

@@ -14,6 +14,7 @@ import httpx
 
 from . import _proxy, _wire
 from ._clock import Moment
+from ._connections import Address, Connections
 from ._errors import RefusalError
 from ._proxy import ProxyError
 from ._route import Router, Target, is_loopback_name
@@ -27,9 +28,6 @@ PATIENCE = 1.0
 
 # For TCP alone, or an address that drops packets would use up the whole attempt.
 _CONNECT_TIMEOUT = 3.0
-# Outlasts the usual pause between heartbeats, 80 to 100 s. Less than the 120 s of the oldest
-# servers, so that no connection is reused while one closes it.
-_IDLE_TIMEOUT = 110.0
 # The largest reply, to 1,000 checkouts with tokens, has about 1 MiB.
 _MAX_REPLY = 16 << 20
 _NOT_TLS = ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "UNKNOWN_PROTOCOL")
@@ -41,6 +39,7 @@ class _Progress:
     def __init__(self) -> None:
         self.connecting = False  # until TCP has succeeded
         self.stream: Any = None  # of a new connection
+        self.reached: list[Address] = []  # where that leads
         self.sent_at: float | None = None  # from then on, it may have left this machine
         self.over = False
 
@@ -76,15 +75,10 @@ class Transport:
     def __init__(self, settings: Settings) -> None:
         self._settings = settings
         self._router = Router(settings.homes, follow=settings.proxy is None)
-        # Below httpx's client, so there are no redirects, cookies or credentials from .netrc.
-        self._http = httpx.AsyncHTTPTransport(
-            verify=settings.tls.context,
-            proxy=settings.proxy,
-            limits=httpx.Limits(max_keepalive_connections=16, keepalive_expiry=_IDLE_TIMEOUT),
-        )
+        self.connections = Connections(settings)
 
     async def close(self) -> None:
-        await self._http.aclose()
+        await self.connections.pool.aclose()
 
     async def attempt(self, call: Call[T], limit: float) -> Answer[T] | Failure:
         """Sends a call once, and waits for at most ``limit`` seconds."""
@@ -94,13 +88,17 @@ class Transport:
         limit = min(limit, longest, patience if target.hinted else limit)
         progress, sent = _Progress(), Moment.now()
         # httpx's timeouts are for each read, so a reply that trickles would never meet them.
-        exchange = asyncio.ensure_future(self._exchange(call, target, progress, limit))
-        exchange.add_done_callback(lambda task: task.cancelled() or task.exception())
+        exchange = self.connections.start(
+            self._exchange(call, target, progress, limit), progress.reached
+        )
+        response = None
         try:
             await progress.wait(exchange, limit, call.hold)
             response, body = exchange.result()
             value = self._read(call, response, body)
         except Exception as error:  # httpx lets some of ssl's and anyio's through
+            if response is None:
+                self.connections.unanswered(progress.reached, progress.sent_at)
             changing = progress.sent_at is not None and call.body is not None
             return self._judge(target, error, progress, sent=changing)
         finally:
@@ -133,7 +131,7 @@ class Transport:
                 call.method, url, headers=headers, content=call.body, extensions=extensions
             )
             try:
-                return await self._http.handle_async_request(request)
+                return await self.connections.pool.handle_async_request(request)
             except asyncio.CancelledError:
                 if progress.stream is not None and progress.sent_at is None:
                     await progress.stream.aclose()  # httpcore leaves it open in a handshake

@@ -252,7 +252,7 @@ def leave_call(ticket: Ticket) -> Call[None]:
     return Call(f"/api/v1/queue/{ticket.id}", None, lambda _: None, method="DELETE", alone=True)
 
 
-def renewal_call(request: bytes | None, old: Grant, nonce: Json, *, waited: bool) -> Call[Grant]:
+def renewal_call(request: bytes | None, old: Grant, more: Json, *, waited: bool) -> Call[Grant]:
     """Returns the checkout that replaces an expired lease: of the product that is in use."""
     assert request is not None
     body = decode(request)
@@ -261,7 +261,7 @@ def renewal_call(request: bytes | None, old: Grant, nonce: Json, *, waited: bool
     if waited:
         body.setdefault("allow_overage", False)  # as it was while waiting
     key = f"replaces:{old.id}:{body.get('ttl_seconds') or DEFAULT_TTL}:{uuid.uuid4()}"
-    return checkout_call(encode(body | nonce), key)
+    return checkout_call(encode(body | more), key)
 
 
 def borrow_call(body: bytes, key: str) -> Call[Loan]:

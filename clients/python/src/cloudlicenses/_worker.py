@@ -25,6 +25,7 @@ import anyio
 
 from ._borrower import Borrower
 from ._calls import Caller
+from ._connections import Connections
 from ._errors import ClientClosedError
 from ._held import log
 from ._keeper import FAREWELL, Keeper
@@ -105,14 +106,16 @@ class _Selector(_Stateless):
 
 
 class _Loop(asyncio.SelectorEventLoop):
-    def __init__(self, busy: threading.RLock) -> None:
+    def __init__(self, busy: threading.RLock, addresses: Connections) -> None:
         super().__init__(_Selector(busy))
+        self._addresses = addresses
         self.set_exception_handler(lambda _, context: log.error("in the worker: %s", context))
         self.connections: list[asyncio.Transport] = []
 
     async def create_connection(self, *args: Any, **kwargs: Any) -> Any:
+        with self._addresses.dialing(args[1:3]):  # anyio passes a protocol, a host and a port
+            made = await super().create_connection(*args, **kwargs)
         # anyio drops a connection without closing it if its caller is cancelled just then.
-        made = await super().create_connection(*args, **kwargs)
         self.connections = [one for one in self.connections if not one.is_closing()] + [made[0]]
         return made
 
@@ -131,19 +134,20 @@ class _Loop(asyncio.SelectorEventLoop):
             threading.Thread(target=look_up, name="cloudlicenses-resolver", daemon=True).start()
         except RuntimeError:  # Python 3.12 starts no threads at exit
             look_up()
-        return await bridge(found)
+        return self._addresses.ordered(await bridge(found))
 
 
 class Worker:
     def __init__(self, settings: Settings) -> None:
+        self.return_at_exit = settings.return_at_exit
         self._transport = Transport(settings)
         caller = Caller(self._transport, settings.key, separate=settings.separate)
         self.keeper = Keeper(settings, caller)
         self.keys = KeyCache(caller, settings.timeout)
         self.borrower = Borrower(settings, caller, self.keeper, self.keys)
         self.busy = threading.RLock()
-        self._loop = _Loop(self.busy)
-        self._stop: asyncio.Future[None] = self._loop.create_future()
+        self._loop = _Loop(self.busy, self._transport.connections)
+        self._stop: asyncio.Future[bool] = self._loop.create_future()  # whether by a crash
         self._lock = threading.RLock()  # the application's signal handler may close the client
         self._closing = False
         self._closed: Future[None] = Future()
@@ -169,10 +173,10 @@ class Worker:
             post(self._loop, lambda: self.keeper.spawn(job(self)).add_done_callback(settle))
         return future
 
-    def close(self) -> Future[None]:
+    def close(self, *, crashed: bool = False) -> Future[None]:
         with self._lock:
             self._closing = True
-            post(self._loop, lambda: None if self._stop.done() else self._stop.set_result(None))
+            post(self._loop, lambda: None if self._stop.done() else self._stop.set_result(crashed))
         return self._closed
 
     def retire(self) -> None:
@@ -198,8 +202,7 @@ class Worker:
     async def _serve(self) -> None:
         # This makes anyio import its backend, which would else use up the first request's time.
         anyio.current_time()
-        await self._stop
-        await self.keeper.close()
+        await self.keeper.close(crashed=await self._stop)
         for _ in range(5):  # a task may start another as it ends
             if tasks := asyncio.all_tasks() - {asyncio.current_task()}:
                 for task in tasks:
@@ -227,17 +230,20 @@ class Session:
 
     def submit(self, job: Job[T]) -> Future[T]:
         with self._lock:
-            if self._closed:
+            # After the exit handlers, the worker's thread runs no more.
+            if self._closed or sys.is_finalizing():
                 raise ClientClosedError
             if self._worker is None:
                 self._worker = Worker(self.settings)
                 weakref.finalize(self, self._worker.retire).atexit = False
             return self._worker.submit(job)
 
-    def close(self) -> Future[None]:
+    def close(self, *, crashed: bool = False) -> Future[None]:
         with self._lock:
             self._closed = True
-            return finished() if self._worker is None else self._worker.close()
+            if self._worker is None or sys.is_finalizing():
+                return finished()
+            return self._worker.close(crashed=crashed)
 
     def forked(self) -> None:
         self._lock = threading.RLock()
@@ -251,7 +257,8 @@ class Session:
 
 
 def _close_all() -> None:
-    concurrent.futures.wait([worker.close() for worker in _workers.copy()], CLOSE_LIMIT)
+    closed = [worker.close() for worker in _workers.copy() if worker.return_at_exit]
+    concurrent.futures.wait(closed, CLOSE_LIMIT)
 
 
 def _close_with_process() -> None:

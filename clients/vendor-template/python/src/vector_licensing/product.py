@@ -18,6 +18,7 @@ APPLICATION_VERSION = "8.2.0"
 VERSION = "1.2.3"
 
 # Seconds for which the application works on, beyond a lease's TTL, while the server is away.
+# Unless it is 0, a lease that has expired may also be replaced with new overage.
 GRACE_PERIOD = 3600
 
 # The file that the fingerprint is made of. None: the main script or the frozen executable.
@@ -27,6 +28,7 @@ APPLICATION: str | None = None
 MESSAGES: dict[type[cl.LicenseError], str] = {
     cl.LicenseUnavailableError: "No licenses available. Try again later.",
     cl.OverageMaxExceededError: "Maximum overage exceeded. Contact your license admin.",
+    cl.OverageDeclinedError: "All included licenses are in use. Save your work and try again.",
     cl.VersionNotAllowedError: "Your license does not cover this version of DaVinci Configurator.",
     cl.LeaseExpiredError: "Your license session has expired. Save your work and start again.",
     cl.LeaseReleasedError: "Your license admin has ended this session. Save your work.",
