@@ -22,6 +22,7 @@ const (
 	recordClock      = "clock"      // no id
 	recordAllotment  = "allotment"  // by its lease's id; kept for good, so that it can't be loaded again
 	recordLease      = "lease"      // by id
+	recordEnding     = "ending"     // of a lease that is forgotten, by its id
 	recordUsage      = "usage"      // by product
 	recordSettlement = "settlement" // the last one of a product
 )

@@ -1,12 +1,14 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"log/slog"
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -41,12 +43,17 @@ type Relay struct {
 	mu      sync.Mutex
 	leases  map[string]*kept  // by each of their ids
 	tickets map[string]func() // stops watching the process that waits
+	// became has the server's last id of each forgotten lease that the relay had taken again, by the application's.
+	became map[string]string
 }
 
 // NewRelay returns a relay that bridges outages as long as hold.
 func NewRelay(server *url.URL, transport http.RoundTripper, hold time.Duration, log *slog.Logger) *Relay {
 	public, key, _ := ed25519.GenerateKey(nil) // it never fails
-	r := &Relay{up: newUpstream(server, transport, public), key: key, hold: hold, log: log, leases: map[string]*kept{}, tickets: map[string]func(){}}
+	r := &Relay{
+		up: newUpstream(server, transport, public), key: key, hold: hold, log: log,
+		leases: map[string]*kept{}, tickets: map[string]func(){}, became: map[string]string{},
+	}
 	r.up.log = log
 	r.up.met = func(got reply) {
 		switch was := r.away.Swap(got.outage()); {
@@ -154,6 +161,9 @@ func (r *Relay) start(ctx context.Context, c *call, op *operation) func() reply 
 }
 
 func (r *Relay) checkout(ctx context.Context, c *call, op *operation) func() reply {
+	if !r.readyToReplace(op) {
+		return ready(unanswered(false, "the lease that this replaces is not returned yet"))
+	}
 	ttl, valid := op.ttl()
 	keep := valid && !op.fields.has("borrow_seconds") // a borrowed seat outlives its process
 	var process context.Context
@@ -175,6 +185,24 @@ func (r *Relay) checkout(ctx context.Context, c *call, op *operation) func() rep
 	}
 	sent := r.up.send(c.who, op)
 	return within(r.log, serverPatience, func() reply { return answered(<-sent) }, nil)
+}
+
+// readyToReplace makes an application's replacement name the lease that the server knows, which may have been given back.
+// It reports false while that lease still has its seats.
+func (r *Relay) readyToReplace(op *operation) bool {
+	replaced, ok := core.ParseReplacement([]byte(op.key))
+	if !ok {
+		return true
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	id := replaced.Lease.String()
+	current, l := cmp.Or(r.became[id], id), r.leases[id]
+	if l != nil {
+		current = l.current
+	}
+	op.key = strings.Replace(op.key, id, current, 1)
+	return l == nil || l.owed == nil
 }
 
 // watchTicket leaves the queue when a process ends, so that no seat is held for it.

@@ -189,6 +189,15 @@ func (l *kept) finish(over reply) {
 func (r *Relay) forget(l *kept) {
 	l.finish(leaseReleased)
 	r.unindex(l)
+	if l.current != l.id {
+		id := l.id
+		r.became[id] = l.current
+		time.AfterFunc(core.EndedLeaseMemory, func() {
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			delete(r.became, id)
+		})
+	}
 }
 
 var leaseReleased = refuse(http.StatusGone, core.LeaseReleased, "the lease was returned or released; check out again")
@@ -380,7 +389,7 @@ func (r *Relay) takeAgain(l *kept, expired string) reply {
 	sent := r.up.send(l.who, again)
 	got := unlocked(&r.mu, func() reply { return <-sent })
 	switch {
-	case got.outage() || got.body.flag("retryable"):
+	case got.outage() || got.status == http.StatusTooManyRequests || got.body.flag("retryable"):
 		return got
 	case l.again != again: // another heartbeat got the same grant first
 		return retry

@@ -334,3 +334,34 @@ func TestProgramThatStopsInAnOutageGetsItsSeatAgain(t *testing.T) {
 		require.Equal(t, 201, again.status, again.body.String())
 	})
 }
+
+func TestRelayPassesOnTheReplacementOfItsOwnReplacement(t *testing.T) {
+	for returned, want := range map[bool]int{false: 201, true: 410} {
+		withRelay(t, func(t *testing.T, s *testSite, _ *tap, relay *door) {
+			lease := relay.do(201, opCheckout, seat(`"ttl_seconds":60`))
+			s.expireAll()
+			relay.do(200, opHeartbeat, about(lease))
+			if ids, _ := s.listed(pathLeases, "lease_id"); returned {
+				s.do(200, opReturn, `{"lease_id":"`+ids[0]+`"}`)
+			}
+			after(time.Hour) // the application is stopped
+			again := relay.post(opCheckout, seat(`"ttl_seconds":60,"regain":true`), "Idempotency-Key", core.ReplacementKey(lease.text("lease_id"), time.Minute))
+			require.Equal(t, want, again.status)
+		})
+	}
+}
+
+func TestRelayReturnsALeaseBeforeItsReplacement(t *testing.T) {
+	withRelay(t, func(t *testing.T, _ *testSite, way *tap, relay *door) {
+		lease := relay.do(201, opCheckout, seat(`"ttl_seconds":60,"count":10`))
+		way.down.Store(true)
+		after(90*time.Second + sweepEvery/2)
+		require.Equal(t, core.LeaseExpired, relay.post(opHeartbeat, about(lease)).code())
+		way.down.Store(false)
+		key := core.ReplacementKey(lease.text("lease_id"), time.Minute)
+		for _, want := range []int{503, 201} {
+			require.Equal(t, want, relay.post(opCheckout, seat(`"ttl_seconds":60,"count":10,"regain":true`), "Idempotency-Key", key).status)
+			after(sweepEvery)
+		}
+	})
+}

@@ -42,17 +42,19 @@ type Site struct {
 	key    ed25519.PrivateKey
 	log    *slog.Logger
 
-	mu          sync.Mutex
-	ledger      *ledger
-	clock       clock
-	clockNoted  time.Time
-	allotments  map[string]*Allotment
-	usage       map[string]*Usage
-	settlements map[string]*Settlement
-	live, ended map[string]*siteLease
-	intents     map[string]*siteLease // by what repeats their checkouts
-	queue       []*ticket
-	freed       chan struct{} // closed and replaced when a ticket may have its turn
+	mu           sync.Mutex
+	ledger       *ledger
+	clock        clock
+	clockNoted   time.Time
+	allotments   map[string]*Allotment
+	usage        map[string]*Usage
+	settlements  map[string]*Settlement
+	live, ended  map[string]*siteLease
+	intents      map[string]*siteLease // by what repeats their checkouts
+	endings      map[string]*ending    // of leases that were given back, and are forgotten
+	endingsSwept time.Time
+	queue        []*ticket
+	freed        chan struct{} // closed and replaced when a ticket may have its turn
 }
 
 // OpenSite opens a site's folder, or makes it with a new key.
@@ -64,7 +66,7 @@ func OpenSite(o SiteOptions) (*Site, error) {
 	s := &Site{
 		trust: o.Trust, log: o.Log, ledger: ledger, clock: clock{wall: o.Now, at: time.Now()}, freed: make(chan struct{}),
 		allotments: map[string]*Allotment{}, usage: map[string]*Usage{}, settlements: map[string]*Settlement{},
-		live: map[string]*siteLease{}, ended: map[string]*siteLease{}, intents: map[string]*siteLease{},
+		live: map[string]*siteLease{}, ended: map[string]*siteLease{}, intents: map[string]*siteLease{}, endings: map[string]*ending{},
 	}
 	if o.APIKeys != nil {
 		s.owners = map[string]bool{}
@@ -99,6 +101,8 @@ func (s *Site) restore() error {
 			return added(s.allotments, id)
 		case recordLease:
 			return added(leases, id)
+		case recordEnding:
+			return added(s.endings, id)
 		case recordUsage:
 			return added(s.usage, id)
 		case recordSettlement:
@@ -183,6 +187,7 @@ func (s *Site) sweep() error {
 			s.forget(l)
 		}
 	}
+	s.sweepEndings()
 	for _, t := range slices.Clone(s.queue) {
 		if time.Since(t.seen) > core.TicketLife {
 			s.leave(t)

@@ -161,14 +161,6 @@ func (s *Site) roomFor(wants []want, ttl time.Duration, t *ticket) (free time.Du
 	return ttl, ""
 }
 
-// replacesGivenBack reports whether a checkout replaces a lease that was given back while its program was running, or could be
-// while the checkout waits.
-func (s *Site) replacesGivenBack(op *operation) bool {
-	r, ok := core.ParseReplacement([]byte(op.key))
-	l := s.ended[r.Lease.String()]
-	return ok && op.wait() > 0 || ok && l != nil && (l.End != endExpired || !r.Follows(l.ttl(), time.Duration(l.LeftSeconds)*time.Second))
-}
-
 // sold returns the allotments of a product that are for the wanted version, and whether those are all.
 func (s *Site) sold(w want) (held []*Allotment, all bool) {
 	held = s.held(w.product)

@@ -39,7 +39,6 @@ type siteLease struct {
 	End         string    `json:"end,omitempty"`
 	EndedAt     time.Time `json:"ended_at,omitzero"`
 	LeftSeconds int64     `json:"left_seconds,omitempty"` // of its TTL at its end
-	Taken       bool      `json:"taken,omitempty"`        // another program or machine has returned it
 
 	Spelled   string   `json:"spelled,omitempty"`   // its product as the checkout wrote it
 	Allotment string   `json:"allotment,omitempty"` // whose attributes it has; see rest
@@ -74,12 +73,9 @@ var keyReused = refuse(http.StatusUnprocessableEntity, core.IdempotencyKeyReused
 
 // index adds a lease to the tables, with its whole time before it.
 func (s *Site) index(l *siteLease) {
-	switch {
-	case l.End == "":
+	if l.End == "" {
 		s.live[l.ID], l.until = l, time.Now().Add(l.ttl())
-	case l.Taken || l.End == endReleased: // its program may be asleep, and must not regain it
-		s.ended[l.ID], l.until = l, time.Now().Add(core.EndedLeaseMemory)
-	default:
+	} else {
 		s.ended[l.ID], l.until = l, time.Now().Add(core.IdempotencyAfterEnd)
 	}
 	for _, intent := range l.Intents {
@@ -93,6 +89,10 @@ func (s *Site) forget(l *siteLease) {
 		delete(s.intents, intent)
 	}
 	s.ledger.put(recordLease, l.ID, nil)
+	if l.End != endExpired || l.LeftSeconds > 0 {
+		s.endings[l.ID] = l.ending()
+		s.ledger.put(recordEnding, l.ID, s.endings[l.ID])
+	}
 }
 
 // used returns the usage of a product, to be changed.
@@ -351,9 +351,6 @@ func (s *Site) giveBack(c *call, op *operation) reply {
 		how = endExpired
 	}
 	if l != nil && l.End == "" {
-		for _, one := range s.job(l) {
-			one.Taken = c.who.hostname != l.Hostname || c.who.fingerprint != l.Fingerprint
-		}
 		s.endJob(l, how)
 	}
 	if l == nil || l.End != how {

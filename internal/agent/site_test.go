@@ -416,7 +416,7 @@ func decodePart(part string, into any) bool {
 
 func TestSiteReplacesNoLeaseThatWasGivenBack(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *testSite) {
-		s.allot("lease-1", 1, time.Hour)
+		s.allot("lease-1", 1, 48*time.Hour)
 		replace := func(lease object) reply {
 			return s.post(opCheckout, seat(`"ttl_seconds":60`), "Idempotency-Key", core.ReplacementKey(lease.text("lease_id"), time.Minute))
 		}
@@ -429,9 +429,14 @@ func TestSiteReplacesNoLeaseThatWasGivenBack(t *testing.T) {
 		require.Equal(t, core.LeaseReleased, replace(next.body).code())
 
 		asleep := s.do(201, opCheckout, seat(`"ttl_seconds":60`))
-		require.Equal(t, 200, s.post(opReturn, `{"lease_id":"`+asleep.text("lease_id")+`"}`, "X-Hostname", "help-desk").status)
-		after(30 * time.Minute)
+		s.do(200, opReturn, about(asleep))
+		after(23 * time.Hour)
+		s.close()
+		s.open(t)
 		require.Equal(t, core.LeaseReleased, replace(asleep).code())
+		require.Equal(t, core.LeaseReleased, replace(next.body).code())
+		after(3 * time.Hour)
+		require.Equal(t, 201, replace(asleep).status)
 	})
 }
 
