@@ -102,14 +102,28 @@ regaining outlasts a rate limit and the server's errors:
     - {checkout: {user: alice}, as: a}
     - fault: {op: checkout, do: refuse, times: 1, status: 429, headers: {Retry-After: "1"}, body: {code: rate_limited, retryable: true}}
     - fault: {op: checkout, do: reply, times: 1, status: 429, body: <h1>Slow down</h1>}
+    - fault: {op: checkout, do: reply, times: 1, status: 429, body: {code: TooManyRequests}}
     - fault: {op: checkout, do: refuse, times: 1, status: 500, body: {code: internal}}
     - fault: {op: checkout, do: reply, times: 1, status: 502, body: <h1>Bad gateway</h1>}
     - expire: "${a.id}"
     - saw: {op: heartbeat, reply: {lease_id: lease-2}}
-    - saw: {op: checkout, with: *regains, at_least: 5, keys: 1}
+    - saw: {op: checkout, with: *regains, at_least: 6, keys: 1}
     - {state: {lease: a}, ok: {lost: false, refusal: ""}}
 
-but only until the lease lapses:
+a gateway's long Retry-After costs no seat that could be regained:
+  ttl_ms: 16000
+  heartbeat_ms: 500
+  steps:
+    - open: {}
+    - {checkout: {user: alice}, as: a}
+    - fault: &back_later {op: heartbeat, do: reply, times: 1, status: 503, headers: {Retry-After: "300"}, body: <h1>Maintenance</h1>}
+    - forget: true
+    - saw: {op: heartbeat, at_least: 3}
+    - fault: {<<: *back_later, op: checkout}
+    - expire: "${a.id}"
+    - saw: {op: heartbeat, reply: {lease_id: lease-2}}
+
+a lease that can't be regained lapses:
   ttl_ms: 4000
   heartbeat_ms: 500
   steps:

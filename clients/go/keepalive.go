@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"net/http"
 	"time"
 )
 
@@ -88,7 +89,7 @@ func (l *Lease) noteFailure(err error) {
 // refusedByServer reports whether an error is the server's decision, and no outage.
 func refusedByServer(err error) bool {
 	refusal, ok := errors.AsType[*Error](err)
-	return ok && refusal.Code != "" && !refusal.Retryable && refusal.Status/100 == 4
+	return ok && refusal.Code != "" && !refusal.Retryable && refusal.Status/100 == 4 && refusal.Status != http.StatusTooManyRequests
 }
 
 // confirm notes that the server has extended the lease at some time after sentAt. The caller holds mu.
@@ -235,7 +236,7 @@ func (l *Lease) beat(ctx context.Context, cancel context.CancelFunc, stopped cha
 			// Half of the remaining time leaves room for more tries, ever closer together.
 			wait = min(jitter(min(l.HeartbeatInterval/2, longestBeatPause)), left/2+time.Millisecond)
 			if refusal, ok := errors.AsType[*Error](err); ok {
-				wait = min(wait+refusal.RetryAfter, left)
+				wait = max(wait, min(refusal.RetryAfter+wait, left/2))
 			}
 		}
 	}

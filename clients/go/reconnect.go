@@ -192,10 +192,10 @@ func (e *exchange) dial(ctx context.Context, dial dialFunc, network, target stri
 			limit()
 		},
 		ConnectDone: func(_, address string, err error) {
-			if err != nil {
-				e.of.noteFailure(address)
-			} else {
+			if err == nil {
 				dials(address)
+			} else if limited.Err() != nil || !errors.Is(err, context.Canceled) { // or another address was faster
+				e.of.noteFailure(address)
 			}
 		},
 	}), network, target)

@@ -9,8 +9,19 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 )
+
+// timedOut is a context whose deadline passes when a test cancels it.
+type timedOut struct{ context.Context }
+
+func (c timedOut) Value(any) any { return nil } // or its children would find the cancellation
+
+func (c timedOut) Err() error {
+	if c.Context.Err() == nil {
+		return nil
+	}
+	return context.DeadlineExceeded
+}
 
 func TestOneConnectionReplacesOneThatWasShared(t *testing.T) {
 	const callers = 50
@@ -55,17 +66,19 @@ func TestOneConnectionReplacesOneThatWasShared(t *testing.T) {
 	waitFor(t, "the other requests", func() bool { return held.Load() == callers })
 
 	gone, cancel := context.WithCancel(t.Context())
-	canceled := make(chan error)
-	go func() { canceled <- get(gone, "/held") }()
+	ended := make(chan error)
+	go func() { ended <- get(gone, "/held") }()
 	waitFor(t, "one more", func() bool { return held.Load() == callers+1 })
 	cancel()
-	wantError(t, <-canceled, context.Canceled)
+	wantError(t, <-ended, context.Canceled)
 	wantError(t, get(t.Context(), "/"), nil)
 	wantEqual(t, handshakes.Load(), 1)
 
-	hasty, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
-	defer cancel()
-	wantError(t, get(hasty, "/held"), context.DeadlineExceeded)
+	hasty, expire := context.WithCancel(t.Context())
+	go func() { ended <- get(timedOut{hasty}, "/held") }()
+	waitFor(t, "another", func() bool { return held.Load() == callers+2 })
+	expire()
+	wantError(t, <-ended, context.DeadlineExceeded)
 	others.Wait()
 	wantEqual(t, handshakes.Load(), 2)
 }

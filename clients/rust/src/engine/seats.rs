@@ -304,7 +304,9 @@ impl Engine {
         if tells_cause(&error) || !seat.failure.as_ref().is_some_and(tells_cause) {
             seat.failure = Some(error);
         }
-        let due = not_before.max(self.now.awake) + pause.max(SHORTEST_PAUSE);
+        // A long Retry-After must leave time for more tries, too.
+        let asked = (not_before.saturating_sub(self.now.awake) + pause).min(left / 2);
+        let due = self.now.awake + pause.max(asked).max(SHORTEST_PAUSE);
         self.schedule(id, due.min(self.now.awake + left));
     }
 

@@ -5,7 +5,9 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /**
@@ -16,6 +18,7 @@ final class Addresses {
   private static final int MAX_FAILED = 256;
 
   private final List<InetSocketAddress> failed = new ArrayList<>(); // the latest last
+  private final Map<InetSocketAddress, List<InetSocketAddress>> known = new HashMap<>(); // by name
 
   /**
    * Looks a name up, which the JVM may answer from its cache. A name with one address or none comes
@@ -23,11 +26,17 @@ final class Addresses {
    */
   List<InetSocketAddress> of(InetSocketAddress name) {
     List<InetSocketAddress> found = lookUp(name);
-    if (found.size() < 2) {
-      return List.of(name);
-    }
     synchronized (this) {
-      return found.stream().sorted(Comparator.comparingInt(failed::indexOf)).toList();
+      if (found.isEmpty()) { // an open connection may still work
+        found = known.getOrDefault(name, found);
+      } else if (found.size() < 2) {
+        known.remove(name);
+      } else {
+        known.put(name, found);
+      }
+      return found.size() < 2
+          ? List.of(name)
+          : found.stream().sorted(Comparator.comparingInt(failed::indexOf)).toList();
     }
   }
 
@@ -51,7 +60,7 @@ final class Addresses {
           .map(address -> new InetSocketAddress(address, port))
           .toList();
     } catch (UnknownHostException e) {
-      return List.of(); // an open connection may still work, and a new one reports it
+      return List.of(); // connecting reports it
     }
   }
 }

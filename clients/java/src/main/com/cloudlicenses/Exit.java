@@ -1,6 +1,7 @@
 package com.cloudlicenses;
 
 import java.lang.Thread.UncaughtExceptionHandler;
+import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.stream.Stream;
 
@@ -35,11 +36,12 @@ final class Exit {
     }
   }
 
-  /** Whether a handler of uncaught exceptions has called exit. Loaded only during the shutdown. */
-  private static final class ByHandler {
-    static final boolean EXITS =
+  /** The stacks of the threads that have called exit, as for a signal. Loaded in the shutdown. */
+  private static final class Exiting {
+    static final List<StackTraceElement[]> STACKS =
         Thread.getAllStackTraces().values().stream()
-            .anyMatch(stack -> isDying(stack) && isIn(stack, Runtime.class, "exit"));
+            .filter(stack -> isIn(stack, "java.lang.Shutdown", "exit"))
+            .toList();
   }
 
   private static volatile Thread failedMain;
@@ -99,7 +101,9 @@ final class Exit {
   static boolean isCrash() {
     Thread main = failedMain;
     if (isShuttingDown()) {
-      return main != null || ByHandler.EXITS;
+      return Exiting.STACKS.isEmpty()
+          ? main != null
+          : Exiting.STACKS.stream().anyMatch(Exit::isDying);
     }
     return main != null && main.isAlive(); // the program's own handler is running
   }
@@ -114,12 +118,11 @@ final class Exit {
   }
 
   private static boolean isDying(StackTraceElement[] stack) {
-    return isIn(stack, Thread.class, "dispatchUncaughtException");
+    return isIn(stack, "java.lang.Thread", "dispatchUncaughtException");
   }
 
-  private static boolean isIn(StackTraceElement[] stack, Class<?> type, String method) {
+  private static boolean isIn(StackTraceElement[] stack, String type, String method) {
     return Stream.of(stack)
-        .anyMatch(
-            at -> at.getClassName().equals(type.getName()) && at.getMethodName().equals(method));
+        .anyMatch(at -> at.getClassName().equals(type) && at.getMethodName().equals(method));
   }
 }

@@ -235,14 +235,15 @@ final class Keeper extends Hold {
     }
     refused |= byServer;
     Throwable reply = failure instanceof UnfinishedException ? failure.getCause() : failure;
-    long after = reply instanceof RefusedException e ? Loop.nanos(e.retryAfter()) : 0;
+    long left = timeLeft();
+    long asked = reply instanceof RefusedException e ? Loop.nanos(e.retryAfter()) : 0;
+    long after = Math.min(asked, left / 2);
     if (HttpProxy.refusesLogin(failure)) {
       after = grant.intervalNanos();
     } else if (failure instanceof Refused.LicenseNotActive) {
       after = grant.intervalNanos() / 4;
     }
     long pause = Loop.jitter(Math.min(grant.intervalNanos() / 4, LONGEST_PAUSE));
-    long left = timeLeft();
     // Half of the time that is left leaves room for more tries, ever closer together.
     long wait = Math.max(after, Math.min(pause, left / 2));
     schedule(left - wait < 100 * Loop.MILLISECOND ? left : wait);

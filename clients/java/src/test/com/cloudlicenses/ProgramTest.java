@@ -34,13 +34,13 @@ class ProgramTest {
       other.join();
     }
 
-    private static void closeAfter(Thread thread, Lease lease) {
+    private static void after(Thread thread, Runnable work) {
       try {
         thread.join();
       } catch (InterruptedException e) {
         throw new AssertionError(e);
       }
-      lease.close();
+      work.run();
     }
 
     public static void main(String[] args) throws Exception {
@@ -65,7 +65,8 @@ class ProgramTest {
           second.close();
           second.close();
         }
-        case "going on" -> new Thread(() -> closeAfter(main, lease)).start();
+        case "going on" -> new Thread(() -> after(main, lease::close)).start();
+        case "later exit" -> new Thread(() -> after(main, () -> System.exit(0))).start();
         case "canceled" -> throw new InterruptedException("stop");
         case "survived" -> {
           failInAnotherThread();
@@ -111,6 +112,7 @@ class ProgramTest {
     "own hook, true, 1, Exception in thread \"main\" java.lang.IllegalStateException: bug",
     "second client, true, 1, bug",
     "going on, false, 1, bug",
+    "later exit, false, 0, bug",
     "canceled, false, 1, stop",
     "survived, false, 0, only reported"
   })

@@ -70,19 +70,22 @@ class RegainTest {
 
   @ParameterizedTest
   @CsvSource({"429, ''", "429, rate_limited", "500, ''", "500, internal", "503, no_leader"})
-  void aBusyServerIsAskedUntilTheLapseAndNoSoonerThanItWants(int status, String code) {
+  void aBusyServerIsAskedUntilTheLapseAndGetsItsPause(int status, String code) {
     expire(
         Duration.ZERO,
         call -> {
           call.request().getResponseHeaders().add("Retry-After", "50");
           return FakeServer.refusal(status, code);
         });
-    loop.run(115);
+    loop.run(45);
+    assertEquals(List.of(true), regains());
+    loop.run(70);
+    assertTrue(regains().size() > 3, "a pause takes at most half the time that is left");
     assertFalse(lease.isLost());
     assertEquals(Optional.empty(), lease.refusal());
     loop.run(10);
     assertInstanceOf(LapsedException.class, lease.lossCause().orElseThrow());
-    assertEquals(List.of(true, true, true), regains());
+    assertFalse(regains().contains(false));
     assertEquals(1, keys());
   }
 
