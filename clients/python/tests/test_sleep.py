@@ -201,12 +201,13 @@ def test_a_computation_may_take_the_gil_just_after_a_look_at_the_clocks(laptop, 
 
 
 @pytest.mark.parametrize(("status", "code"), [(429, "rate_limited"), (500, "internal")])
-def test_a_replacement_waits_as_long_as_it_is_asked_to(laptop, status, code):
+@pytest.mark.parametrize("asked", [60, HOUR])
+def test_a_replacement_waits_as_asked_for_up_to_half_its_time(laptop, status, code, asked):
     lease, laptop.expired = laptop.check_out(0), True
-    laptop.problems = [_wire.parse_problem(status, {"code": code}, after=60)]
+    laptop.problems = [_wire.parse_problem(status, {"code": code}, after=asked)]
     laptop.work(TTL)
     (first_at, first), (second_at, second) = laptop.replacements
-    assert round(second_at - first_at) == 60
+    assert second_at - first_at == pytest.approx(min(asked, (TTL - first_at) / 2), abs=1)
     assert (second.key, second.body) == (first.key, first.body)
     assert lease.active
 

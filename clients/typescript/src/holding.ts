@@ -10,8 +10,6 @@ import { attributed, heartbeatCall, parseObject, renewalCall, returnCall, type A
 
 /** Bounds the pause after a failed heartbeat. */
 const LONGEST_PAUSE_MS = 5000;
-/** Bounds it even if the server asks for more. A replacement waits as long as it is asked to. */
-const LONGEST_ASKED_MS = 15_000;
 
 /** The checkout that replaces an expired lease. Its key stays until there is a definite answer. */
 interface Renewal {
@@ -229,7 +227,8 @@ export class Holding implements Held {
     if (limit.ended === 'canceled') return;
     const { heartbeatMs } = this.grant;
     const mostMs = Math.min(FIRST_PAUSE_MS * 2 ** this.#failures++, heartbeatMs / 2, LONGEST_PAUSE_MS);
-    const pauseMs = Math.min(retryAfterMs(error) + jitter(mostMs), this.#renewal ? Infinity : LONGEST_ASKED_MS);
+    // A gateway may ask for more time than the lease has.
+    const pauseMs = Math.min(retryAfterMs(error), (this.#deadline.lapsesAt - clock.now()) / 2) + jitter(mostMs);
     this.#dueAt = clock.now() + (error instanceof LicenseNotActiveError ? heartbeatMs / 4 : pauseMs);
     this.#note(error);
   }

@@ -156,7 +156,7 @@ story('an ended license is asked for four times in an interval, and has no grace
   assert.equal(lease.refusal?.name, 'LicenseNotActiveError');
 });
 
-story('a replacement waits as long as it is asked to, and a rate limit is no refusal', 0, async (laptop, lease) => {
+story('a replacement waits as asked for up to half its time, and a rate limit is no refusal', 0, async (laptop, lease) => {
   laptop.problem = { status: 410, code: 'lease_expired' };
   laptop.held = [];
   await laptop.run(101);
@@ -164,16 +164,18 @@ story('a replacement waits as long as it is asked to, and a rate limit is no ref
   laptop.requests = 0;
   for (const answer of laptop.held.splice(0)) answer();
   laptop.held = undefined;
-  await laptop.run(150);
+  await laptop.run(95);
   assert.deepEqual([laptop.requests, lease.refusal], [1, undefined]);
-  await laptop.lapses(lease, 47, 51);
+  laptop.problem = undefined;
+  await laptop.run(10);
+  assert.equal(lease.id, 'lease-2');
 });
 
-story("a server's fault is no refusal, and is tried every 15 seconds whatever it asks", HOUR, async (laptop, lease) => {
+story("a server's fault is no refusal, and is tried again within the grace period whatever it asks", HOUR, async (laptop, lease) => {
   laptop.problem = { status: 500, code: 'internal' };
   await laptop.run(2 * TTL);
   assert.equal(lease.refusal, undefined);
   laptop.problem = undefined;
-  await laptop.run(16);
+  await laptop.run(HOUR / 2 - TTL);
   assert.equal(lease.id, 'lease-2');
 });

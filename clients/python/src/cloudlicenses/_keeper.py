@@ -275,10 +275,9 @@ class Keeper:
             return min(between(0.8 * interval, interval), left + 0.01)
         if isinstance(failure, LicenseNotActiveError):
             return min(interval / 4, left + 0.01)
-        if held.renewal is not None and (asked := _retry_after(failure)):
-            return min(asked, left + 0.01)
         most = min(interval / 2, _LONGEST_BEAT_PAUSE)
-        return min(between(most / 2, most), left / 2 if left > 0.2 else left)
+        pause = max(between(most / 2, most), _retry_after(failure))
+        return min(pause, left / 2 if left > 0.2 else left)
 
     async def _extend(self, held: Held, limit: float) -> float:
         """Takes one step to keep a lease, and returns the pause before the next."""
