@@ -43,6 +43,7 @@ sections:
       - {names: [lease_file], only: [java, rust], why: The others turn the file off by a value of lease_dir.}
       - {names: [pinned_keys], except: [python, typescript], why: "They take keys in each call that verifies, borrows or proves."}
       - {names: [issuer], only: [c, cpp, dotnet], why: "It is beside the pinned keys in Go, Python and TypeScript, and on the verifier in Java and Rust."}
+      - {names: [return_at_exit], except: [go, rust], why: They have no exit hook. The program's own Return or a destructor returns the seats.}
       - {names: [short_lived], only: [go], why: "It is for `run`, which a compile farm starts for each file."}
       - {names: [signed_batches], only: [go], why: "It speeds up services with many concurrent checkouts, and proves the same as tokens."}
 
@@ -68,7 +69,7 @@ sections:
       - {names: [canceler], only: [typescript, c, cpp], why: "The others cancel by a context, an interrupt, a future or a token."}
       - {names: [timeout], only: [typescript], why: "The others use the client's, or cancel the call."}
       - {names: [on_lost], only: [python], why: The others report a loss through the lease.}
-      - {names: [on_retry, regain], only: [go], why: "They serve the command, which is written in Go."}
+      - {names: [on_retry, regain], only: [go], why: "They serve the command, which is written in Go. All libraries regain by themselves."}
 
   # Fields, and methods that take no argument and return a value.
   lease fields:
