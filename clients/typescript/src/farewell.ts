@@ -1,9 +1,7 @@
 // The returns of a program whose event loop runs no more. Node has no blocking network calls, so a thread makes them.
 
-import type events from 'node:events';
 import type http from 'node:http';
 import net from 'node:net';
-import type consumers from 'node:stream/consumers';
 import type tls from 'node:tls';
 import { Worker } from 'node:worker_threads';
 import { bare, isLoopbackName, portOf } from './address.js';
@@ -22,11 +20,48 @@ interface Route {
   requests: { options: http.RequestOptions; body: string }[];
 }
 
-/** The thread's code is a text, since a bundled program has no file of this library. It sets `outcome` to 1 for success, else 2. */
+/** The next node is tried beside one that is silent for so long. A return may be repeated. */
+const HEAD_START_MS = 1000;
+
+/**
+ * The thread's code is a text: a bundled program has no file of this library, and its build may rewrite any function. It sets
+ * `outcome` to 1 for success, else 2.
+ */
 const SOURCE = `
+  const { once } = require('node:events');
+  const { Agent, request } = require('node:http');
+  const { connect } = require('node:net');
+  const { text } = require('node:stream/consumers');
+  const tls = require('node:tls');
   const { routes, outcome } = require('node:worker_threads').workerData;
-  const tell = (done) => (Atomics.store(outcome, 0, done ? 1 : 2), Atomics.notify(outcome, 0));
-  (${String(deliver)})(require, routes).then(tell, () => tell(false));`;
+  const quiet = (emitter) => emitter.on('error', () => {});
+  const tell = (result) => (Atomics.compareExchange(outcome, 0, 0, result), Atomics.notify(outcome, 0));
+
+  async function deliver({ tcp, proxyTls, tunnel, serverTls, requests }) {
+    let socket = quiet(connect(tcp));
+    const agent = Object.assign(new Agent({ keepAlive: true }), { createConnection: () => socket });
+    await once(socket, 'connect');
+    if (proxyTls) await once((socket = quiet(tls.connect({ ...proxyTls, socket }))), 'secureConnect');
+    if (tunnel && (await once(request({ ...tunnel, agent }).end(), 'connect'))[0].statusCode > 299) return;
+    if (serverTls) await once((socket = quiet(tls.connect({ ...serverTls, socket }))), 'secureConnect');
+    for (const { options, body } of requests) {
+      const [response] = await once(quiet(request({ ...options, agent })).end(Buffer.from(body)), 'response');
+      const reply = await text(response);
+      if (reply.includes('"retryable":true') || !/"(returned_at|lease_expired|lease_released|lease_not_found)"/.test(reply)) return;
+    }
+    tell(1);
+  }
+
+  (async () => {
+    const tries = [];
+    for (const route of routes) {
+      if (Atomics.load(outcome, 0) !== 0) return;
+      tries.push(deliver(route).catch(() => {}));
+      await Promise.race([tries.at(-1), new Promise((next) => setTimeout(next, ${HEAD_START_MS}))]);
+    }
+    await Promise.all(tries);
+    tell(2);
+  })();`;
 
 /** Sends returns, or batches of them, and reports whether all those leases have ended. It tries each node once, and never throws. */
 export function sendNow(settings: Settings, last: Way | undefined, calls: Call<unknown>[], limitMs: number): boolean {
@@ -54,39 +89,4 @@ function routeOf(settings: Settings, { url, address }: Way, calls: Call<unknown>
     serverTls: https ? { ...secure(bare(home)), ...settings.clientCertificate() } : undefined,
     requests: calls.map((call) => ({ options: requestOf(settings, call, proxy, apiKey.current), body: call.body ?? '' })),
   };
-}
-
-/** Runs in the thread, so it uses nothing of this file. It names no inner function, which bundlers would wrap in a helper. */
-async function deliver(load: (name: string) => unknown, routes: Route[]): Promise<boolean> {
-  const { once } = load('node:events') as typeof events;
-  const { Agent, request } = load('node:http') as typeof http;
-  const { connect } = load('node:net') as typeof net;
-  const { text } = load('node:stream/consumers') as typeof consumers;
-  const { connect: connectTls } = load('node:tls') as typeof tls;
-  let settled = 0;
-  /* oxlint-disable no-await-in-loop -- a node is tried when the one before it has failed */
-  for (const { tcp, proxyTls, tunnel, serverTls, requests } of routes) {
-    try {
-      let socket = connect(tcp).on('error', () => {});
-      const agent = Object.assign(new Agent({ keepAlive: true }), { createConnection() { return socket; } });
-      await once(socket, 'connect');
-      if (proxyTls) await once((socket = connectTls({ ...proxyTls, socket }).on('error', () => {})), 'secureConnect');
-      if (tunnel) {
-        const [{ statusCode = 0 }] = (await once(request({ ...tunnel, agent }).end(), 'connect')) as [http.IncomingMessage];
-        if (statusCode > 299) continue;
-      }
-      if (serverTls) await once((socket = connectTls({ ...serverTls, socket }).on('error', () => {})), 'secureConnect');
-      for (const { options, body } of requests.slice(settled)) {
-        const sent = request({ ...options, agent }).on('error', () => {});
-        const [response] = (await once(sent.end(Buffer.from(body)), 'response')) as [http.IncomingMessage];
-        const reply = await text(response);
-        if (reply.includes('"retryable":true') || !/"(returned_at|lease_expired|lease_released|lease_not_found)"/.test(reply)) break;
-        if (++settled === requests.length) return true;
-      }
-    } catch {
-      // The next node may answer.
-    }
-  }
-  /* oxlint-enable no-await-in-loop */
-  return false;
 }

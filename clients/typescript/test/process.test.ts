@@ -72,6 +72,15 @@ test('an exit returns several seats in a batch, or one by one if that is refused
   }
 });
 
+test('an exit goes on to the next node beside one that hangs', async (t) => {
+  const [silent, other] = await Promise.all([Server.start(t), Server.start(t)]);
+  const { child, exit } = await start(t, silent, folder(t), 'process.exit()', { endpoints: [other.url] });
+  silent.after = () => never;
+  child.stdin.end();
+  await exit;
+  assert.equal(other.all('return').length, 1);
+});
+
 test('an exit gives up on a server that hangs, and keeps the file for the next start', async (t) => {
   const server = await Server.start(t);
   const dir = folder(t);
