@@ -14,6 +14,7 @@ ENDS = [
     (KeyboardInterrupt(), None),
     (asyncio.CancelledError(), None),
     (GeneratorExit(), None),
+    (BaseException("as trio and gevent cancel"), None),
 ]
 if group := getattr(builtins, "BaseExceptionGroup", None):
     ENDS += [(group("", [SystemExit(), ValueError()]), True), (group("", [SystemExit()]), None)]

@@ -60,6 +60,12 @@ def test_the_end_returns_seats_though_a_name_must_be_resolved(server):
         ("sys.exit('No input')", 1, None),
         ("import threading; threading.Thread(target=lambda: 1 / 0).start()", 0, None),
         ("import code; code.InteractiveInterpreter().runsource('1 / 0')", 0, None),
+        (  # what a script's error leaves in a program that embeds Python
+            "import types; top = types.TracebackType(None, sys._getframe(), 0, 1); "
+            "sys.last_exc = sys.last_value = ValueError().with_traceback(top); client.close()",
+            0,
+            None,
+        ),
     ],
 )
 def test_only_an_error_that_ends_the_program_is_a_crash(server, end, status, crashed):

@@ -96,8 +96,8 @@ class AsyncLicenseClient(BaseClient):
         return self
 
     async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
-        closed = self._session.close(crashed=is_crash(error))
-        await asyncio.wait([bridge(closed)], timeout=CLOSE_LIMIT)
+        self._session.crashed |= is_crash(error)
+        await self.aclose()
 
     def checkout(
         self,

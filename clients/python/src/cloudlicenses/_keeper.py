@@ -141,7 +141,7 @@ class Keeper:
     async def leave(self, held: Held, *, crashed: bool) -> None:
         """Ends a lease's scope. If the server is slow, the return goes on in the background."""
         held.crashed |= crashed
-        if not isinstance(held.error, GONE):
+        if not isinstance(held.error, RefusalError):  # or the server has ended it
             await asyncio.wait([self._start_return(held)], timeout=FAREWELL)
 
     async def report_idle(self, held: Held) -> None:

@@ -142,7 +142,8 @@ class LicenseClient(BaseClient):
         return self
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
-        _wait(self._session.close(crashed=is_crash(error)), CLOSE_LIMIT)
+        self._session.crashed |= is_crash(error)
+        self.close()
 
     def checkout(
         self,

@@ -221,6 +221,7 @@ class Session:
 
     def __init__(self, settings: Settings) -> None:
         self.settings = settings
+        self.crashed = False  # an error has left the client's block
         self.parents_leases: set[str] = set()
         self.parents_seats: set[str] = set()  # borrowed ones, which may serve this process too
         self._lock = threading.RLock()
@@ -238,12 +239,12 @@ class Session:
                 weakref.finalize(self, self._worker.retire).atexit = False
             return self._worker.submit(job)
 
-    def close(self, *, crashed: bool = False) -> Future[None]:
+    def close(self) -> Future[None]:
         with self._lock:
             self._closed = True
             if self._worker is None or sys.is_finalizing():
                 return finished()
-            return self._worker.close(crashed=crashed)
+            return self._worker.close(crashed=self.crashed)
 
     def forked(self) -> None:
         self._lock = threading.RLock()
