@@ -82,10 +82,6 @@ void cloudlicenses_shutdown() {
     quietly([] { Client::end_all(Client::End::shutdown); });
 }
 
-void cloudlicenses_before_exit(int crashed) {
-    quietly([crashed] { Client::end_all(crashed != 0 ? Client::End::crash : Client::End::exit); });
-}
-
 // In the child of a fork, handles are left as they are: what they point to may be in mid-change.
 void cloudlicenses_client_free(cloudlicenses_client *client) {
     if (client != nullptr && !client->client->inherited()) {

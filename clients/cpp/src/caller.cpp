@@ -308,7 +308,7 @@ void Caller::go_on(const CallPtr &call, Verdict verdict, double chance) {
     }
     const Duration after = verdict.at_once ? 0ms : failure.retry_after;
     call->not_before = timers_.now() + after;
-    if (verdict.final || (after > 0ms && after >= left)) {
+    if (verdict.final || (after > 0ms && after >= (call->repeated ? left / 2 : left))) {
         const bool definite = verdict.final && !failure.code.empty();
         if (failure.refused() && (definite || !call->unknown)) {
             finish(call, failed_with(failure));
@@ -336,7 +336,7 @@ void Caller::give_up(const CallPtr &call, const std::string &cause, int proxy_re
     failure.unknown = call->unknown || (call->flying && call->op != Op::keys);
     failure.idempotency_key = call->key;
     failure.proxy_refusal = proxy_refusal;
-    failure.retry_after = call->persists ? std::max(0ms, call->not_before - timers_.now()) : 0ms;
+    failure.retry_after = call->repeated ? std::max(0ms, call->not_before - timers_.now()) : 0ms;
     failure.message += std::string(failure.unknown ? "outcome unknown" : "not done") + " after " +
                        std::to_string(call->attempts) +
                        (call->attempts == 1 ? " attempt" : " attempts");

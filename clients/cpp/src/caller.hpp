@@ -24,6 +24,7 @@ struct Call {
     Time deadline{0};
     bool unknown = false;  // an attempt may have had an effect that we were not told of
     bool persists = false; // through every 429 and 5xx, whatever its body says
+    bool repeated = false; // by its owner, who also decides what a long Retry-After may cost
     std::function<void(const Outcome &)> done;
 
     // The rest is the Caller's.

@@ -18,7 +18,9 @@ struct Failure : std::exception {
     bool refused() const { return kind == CLOUDLICENSES_KIND_REFUSED; }
     bool is(const char *name) const { return refused() && code == name; }
     // The server itself has said no, and does not ask for another try.
-    bool is_final_refusal() const { return status / 100 == 4 && !code.empty() && !retryable; }
+    bool is_final_refusal() const {
+        return status / 100 == 4 && status != 429 && !code.empty() && !retryable;
+    }
     // The server says that the lease does not exist any more.
     bool gone() const {
         return is(CLOUDLICENSES_LEASE_EXPIRED) || is(CLOUDLICENSES_LEASE_RELEASED) ||

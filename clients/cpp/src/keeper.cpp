@@ -185,7 +185,7 @@ void Keeper::plan_retry(const LeasePtr &lease, const Failure &failure) {
     const Duration left = lapses_at(*lease) - timers_.now();
     const Duration usual =
         jitter(std::min(lease->grant.interval / 2, longest_beat_pause), timers_.chance());
-    const Duration pause = std::max({std::min(usual, left / 2), failure.retry_after, 100ms});
+    const Duration pause = std::max(std::min(std::max(usual, failure.retry_after), left / 2), 100ms);
     lease->timer = timers_.at(timers_.now() + std::min(pause, left), [this, lease] { beat(lease); });
 }
 
@@ -226,6 +226,7 @@ void Keeper::send(const LeasePtr &lease, Op op, Time deadline) {
     Call call;
     call.op = op;
     call.deadline = deadline;
+    call.repeated = op != Op::give_back;
     lease->nonce = root_.nonce();
     if (op == Op::checkout) {
         call.members = checkout_members(lease->request) +

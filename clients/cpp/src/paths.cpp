@@ -28,28 +28,27 @@ void IdleWatch::end(const Response &response) {
 }
 
 void FailedAddresses::add(const std::string &address) {
-    remove(address);
     if (failed_.size() == most_failed_addresses) {
-        failed_.erase(failed_.begin());
+        failed_.erase(
+            std::min_element(failed_.begin(), failed_.end(), [](const auto &a, const auto &b) {
+                return a.second.number < b.second.number;
+            }));
     }
-    failed_.push_back(address);
+    failed_[address] = {++count_, boot_time()};
 }
 
-void FailedAddresses::remove(const std::string &address) {
-    failed_.erase(std::remove(failed_.begin(), failed_.end(), address), failed_.end());
-}
-
-bool FailedAddresses::has(const std::string &address) const {
-    return std::find(failed_.begin(), failed_.end(), address) != failed_.end();
+void FailedAddresses::remove_older_than(Time time) {
+    for (auto entry = failed_.begin(); entry != failed_.end();) {
+        entry = entry->second.at < time ? failed_.erase(entry) : std::next(entry);
+    }
 }
 
 std::string FailedAddresses::best_of(const std::vector<std::string> &addresses) const {
-    for (const std::string &address : addresses) {
-        if (!has(address)) {
-            return address;
-        }
-    }
-    return *std::find_first_of(failed_.begin(), failed_.end(), addresses.begin(), addresses.end());
+    const auto rank = [this](const std::string &address) {
+        return has(address) ? failed_.at(address).number : 0;
+    };
+    return *std::min_element(addresses.begin(), addresses.end(),
+                             [&rank](const auto &a, const auto &b) { return rank(a) < rank(b); });
 }
 
 } // namespace cloudlicenses::core

@@ -2,6 +2,7 @@
 // docs/reference/lease-life.md.
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -28,13 +29,20 @@ private:
 class FailedAddresses {
 public:
     void add(const std::string &address);
-    void remove(const std::string &address);
-    bool has(const std::string &address) const;
+    void remove(const std::string &address) { failed_.erase(address); }
+    void remove_older_than(Time time);
+    bool has(const std::string &address) const { return failed_.count(address) != 0; }
     // The first that has not failed, or else the one that failed longest ago. There must be one.
     std::string best_of(const std::vector<std::string> &addresses) const;
 
 private:
-    std::vector<std::string> failed_; // the latest is last
+    struct Entry {
+        uint64_t number; // rises with each failure
+        Time at;
+    };
+
+    std::map<std::string, Entry> failed_;
+    uint64_t count_ = 0;
 };
 
 } // namespace cloudlicenses::core

@@ -184,14 +184,51 @@ TEST(Host, ALeaseKeepsItsClientUntilTheEndOfItsScope) {
 TEST(Host, AnExceptionThatLeavesALeasesBlockIsACrash) {
     Server server;
     const cloudlicenses::Client client(server.options);
-    const auto work = [&client](const auto &error) {
+    const auto work = [&client](void (*fail)()) {
         const auto lease = client.checkout("alice");
-        throw error;
+        fail();
     };
-    EXPECT_THROW(work(CanceledError("canceled")), CanceledError);
+    EXPECT_THROW(work([] { throw CanceledError("canceled"); }), CanceledError);
     EXPECT_TRUE(server.returns.reaches(1) && !server.crashes.reaches(1, 0s));
-    EXPECT_THROW(work(7), int);
+    EXPECT_THROW(work([] { throw 7; }), int);
     EXPECT_TRUE(server.crashes.reaches(1) && !server.returns.reaches(2, 0s));
+}
+
+std::exception_ptr kept_cancellation() try { throw CanceledError("canceled"); } catch (...) {
+    return std::current_exception();
+}
+
+// Whether a block in which `first` runs, and then an error is thrown, is left by an error.
+bool is_crash_after(const std::function<void()> &first) {
+    bool crashed = false;
+    try {
+        const detail::Block block;
+        const std::shared_ptr<void> end(
+            nullptr, [&](void * /*nothing*/) { crashed = block.is_left_by_error(); });
+        first();
+        throw 7;
+    } catch (int) {
+    }
+    return crashed;
+}
+
+TEST(Host, ACancellationThatIsNotPassingHidesNoCrash) {
+    std::exception_ptr kept = kept_cancellation();
+    EXPECT_TRUE(is_crash_after([] {}));
+    EXPECT_TRUE(is_crash_after([&] { std::thread([&] { kept = kept_cancellation(); }).join(); }));
+    EXPECT_TRUE(is_crash_after([] { kept_cancellation(); }));
+    std::vector<CanceledError> copies;
+    EXPECT_TRUE(is_crash_after([&] { copies.push_back(CanceledError("canceled")); }));
+    EXPECT_TRUE(is_crash_after([&] {
+        const std::shared_ptr<void> end(nullptr,
+                                        [&](void * /*nothing*/) { kept = kept_cancellation(); });
+        throw 7;
+    }));
+    try {
+        throw CanceledError("canceled");
+    } catch (const CanceledError &) {
+        EXPECT_TRUE(is_crash_after([] {}));
+    }
 }
 
 TEST(Host, OnlyWhatIsOlderThanAnExceptionCrashesWithIt) {
@@ -343,6 +380,32 @@ TEST(Host, TerminationIsACrashAndReachesTheProgramsHandler) {
         EXPECT_EQ(WEXITSTATUS(status), return_at_exit ? 2 : 1);
         EXPECT_TRUE(server.crashes.reaches(1, 0s) && !server.returns.reaches(1, 0s));
     }
+}
+
+TEST(Host, TerminationIsNoCrashOnlyIfACancellationCausesIt) {
+    for (const bool canceled : {true, false}) {
+        Server server;
+        const int status = exit_code_of([&] {
+            const auto lease = cloudlicenses::Client(server.options).checkout("alice");
+            const std::exception_ptr kept = kept_cancellation();
+            last_words = [] { _exit(2); };
+            std::thread([&] {
+                std::rethrow_exception(canceled ? kept : std::make_exception_ptr(7));
+            }).join();
+            return 0;
+        });
+        EXPECT_EQ(WEXITSTATUS(status), 2);
+        EXPECT_EQ(server.returns.reaches(1, 0s), canceled);
+        EXPECT_EQ(server.crashes.reaches(1, 0s), !canceled);
+    }
+}
+
+TEST(Host, ASecondPlugInSetsNoFurtherHandlerOfTermination) {
+    detail::watch_termination();
+    cloudlicenses_watch_termination([](cloudlicenses_terminate_fn handler) {
+        ADD_FAILURE();
+        return handler;
+    });
 }
 
 TEST(Host, ACanceledThreadFinishesItsCallAndLeavesNoSeat) {

@@ -227,6 +227,32 @@ TEST(Keeper, RegainingWaitsOutEvery429And5xx) {
     }
 }
 
+TEST(Keeper, RetryAfterTakesAtMostHalfTheTimeThatIsLeft) {
+    for (const bool regains : {false, true}) {
+        for (const Duration more : {Duration(-10), Duration(1h)}) {
+            Rig rig;
+            const LeasePtr lease = rig.take();
+            rig.stay_offline(280s);
+            Attempt attempt = rig.next();
+            if (regains) {
+                rig.answer(attempt, 410, problem("lease_expired"));
+                attempt = rig.next();
+            }
+            const Duration left = 300s - rig.timers.now();
+            rig.answer(attempt, 503, "<h1>Maintenance</h1>", left + more);
+            EXPECT_TRUE(rig.pass(left / 2 - 100ms).empty() && is_held(lease));
+            EXPECT_EQ(rig.pass(200ms).size(), 1U) << regains << ' ' << more.count();
+        }
+    }
+}
+
+TEST(Keeper, A429IsNoRefusalWhateverItsBodySays) {
+    Rig rig;
+    const LeasePtr lease = rig.take();
+    rig.answer(rig.next(), 429, problem("TooManyRequests"));
+    EXPECT_FALSE(lease->refusal);
+}
+
 TEST(Keeper, AServersErrorDoesNotHideAnUnknownReplacement) {
     Rig rig;
     const LeasePtr lease = rig.take();

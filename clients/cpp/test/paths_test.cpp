@@ -44,5 +44,15 @@ TEST(FailedAddresses, AnAddressThatHasFailedGoesLast) {
     EXPECT_EQ(failed.best_of(all), "::1");
 }
 
+TEST(FailedAddresses, OldFailuresCanBeForgotten) {
+    FailedAddresses failed;
+    const Time before = boot_time();
+    failed.add("::1");
+    failed.remove_older_than(before);
+    EXPECT_TRUE(failed.has("::1"));
+    failed.remove_older_than(boot_time() + 1ms);
+    EXPECT_FALSE(failed.has("::1"));
+}
+
 } // namespace
 } // namespace cloudlicenses::core

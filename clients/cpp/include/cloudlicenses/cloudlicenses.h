@@ -191,12 +191,15 @@ CLOUDLICENSES_API void cloudlicenses_client_free(cloudlicenses_client *client);
 /* From now on its seats are returned as crashed, so that a restart continues their use without a
  * second charge. Ignores NULL. */
 CLOUDLICENSES_API void cloudlicenses_client_set_crashed(cloudlicenses_client *client);
-/* Closes all clients at once, and makes new ones fail. */
+/* Closes all clients at once, and makes new ones fail. The program's ordinary end does this to those
+ * with return_at_exit, except on Windows if it ends by ExitProcess, or loads the DLL and has a static C
+ * runtime (/MT). */
 CLOUDLICENSES_API void cloudlicenses_shutdown(void);
-/* Does that to the clients with return_at_exit. 1 first sets all clients crashed. The program's
- * ordinary end calls this with 0, except on Windows if it ends by ExitProcess, or loads the DLL and has
- * a static C runtime (/MT). */
-CLOUDLICENSES_API void cloudlicenses_before_exit(int crashed);
+/* For the C++ interface, which passes its std::set_terminate. The first call sets a handler that ends
+ * the clients as crashed, and then calls the handler that was there before. Ignores NULL. */
+typedef void (*cloudlicenses_terminate_fn)(void);
+typedef cloudlicenses_terminate_fn (*cloudlicenses_set_terminate_fn)(cloudlicenses_terminate_fn);
+CLOUDLICENSES_API void cloudlicenses_watch_termination(cloudlicenses_set_terminate_fn set);
 
 /* ---- Requests. cloudlicenses_checkout reports what is wrong with them. "" and 0 mean the
  * default. ---- */

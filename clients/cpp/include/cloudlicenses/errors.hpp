@@ -43,7 +43,7 @@ public:
     using Error::Error;
 
 private:
-    std::shared_ptr<char> mark_ = detail::cancellation_mark();
+    detail::Cancellation mark_;
 };
 
 /// A token is missing, tampered with, or signed by an unknown key; also the base of the next three.

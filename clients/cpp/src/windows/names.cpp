@@ -13,6 +13,8 @@ namespace cloudlicenses::core {
 namespace {
 
 constexpr Duration name_memory = 1min;
+// A chosen address is reached without the system's proxy, which the next network may have.
+constexpr Duration failure_memory = 5min;
 constexpr size_t most_names = 64; // hints can name any number
 
 std::vector<std::string> addresses_of(const std::string &host) {
@@ -59,6 +61,7 @@ std::string Names::address_for(const Origin &origin) {
     if (origin.has_loopback_name() || starts_with(origin.host, "[") || parse_ipv4(origin.host)) {
         return {};
     }
+    failed_.remove_older_than(boot_time() - failure_memory);
     if (names_.size() > most_names) {
         names_.clear();
     }
@@ -86,6 +89,15 @@ void Names::failed(const Origin &origin, const std::vector<std::string> &address
     if (const auto found = names_.find(origin.host); found != names_.end()) {
         const std::lock_guard guard(found->second->mutex);
         look_up(origin.host, found->second);
+    }
+}
+
+void Names::forget_failures(const Origin &origin) {
+    if (const auto found = names_.find(origin.host); found != names_.end()) {
+        const std::lock_guard guard(found->second->mutex);
+        for (const std::string &address : found->second->addresses) {
+            failed_.remove(address);
+        }
     }
 }
 

@@ -12,11 +12,13 @@ namespace cloudlicenses::core {
 // accepts connections and then says nothing.
 class Names {
 public:
-    // Empty if the choice is WinHTTP's: while none of the addresses has failed, and after all have.
-    // Never waits for a lookup.
+    // Empty if the choice is WinHTTP's: while none of the addresses has failed lately, and after all
+    // have. Never waits for a lookup.
     std::string address_for(const Origin &origin);
     // An attempt has got no answer from these addresses.
     void failed(const Origin &origin, const std::vector<std::string> &addresses);
+    // Leaves the choice to WinHTTP again.
+    void forget_failures(const Origin &origin);
 
 private:
     struct Name {

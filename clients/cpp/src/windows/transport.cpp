@@ -199,13 +199,20 @@ private:
         return true;
     }
 
-    void learn(Transfer &transfer, const Response &response) {
+    void learn(Transfer &transfer, Response &response) {
         const Origin &to = transfer.attempt().to;
+        const Way &way = transfer.way();
         idle_.end(response);
-        if (response.status == 0) {
+        if (response.proxy_refusal == HTTP_STATUS_PROXY_AUTH_REQ && way.to_proxy &&
+            !way.address.empty()) {
+            // Kerberos knows a proxy only by its name, so the call goes on by that.
+            names_.forget_failures(*proxy_);
+            response.hopeless = false;
+            response.proxy_refusal = 0;
+        } else if (response.status == 0 && response.proxy_refusal == 0) {
             names_.failed(has_named_proxy(to) ? *proxy_ : to, transfer.tried_addresses());
-        } else if (transfer.way().must_connect) {
-            reconnected_.insert(place_of(to, transfer.way()));
+        } else if (way.must_connect) {
+            reconnected_.insert(place_of(to, way));
         }
     }
 
