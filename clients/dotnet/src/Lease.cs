@@ -136,8 +136,15 @@ public sealed class Lease : IDisposable
     /// <summary>Says whether nobody uses the application. An idle lease is lost if somebody waits for its seats.</summary>
     public void SetIdle(bool idle) => Check(cloudlicenses_lease_set_idle(handle, idle ? 1 : 0));
 
-    /// <summary>Returns the seats, and unlike <see cref="Dispose"/> throws if that fails. It may then be called again.</summary>
-    public void Return() => Check(cloudlicenses_lease_return(handle));
+    /// <summary>Returns the seats as <see cref="Dispose"/> does, but throws if that fails. It may then be called again.</summary>
+    public void Return()
+    {
+        lock (gate)
+        {
+            NoteCrash();
+        }
+        Check(cloudlicenses_lease_return(handle));
+    }
 
     /// <summary>
     /// Returns the seats, waiting 3 seconds at most. The client goes on trying in the background. While an exception other than a
@@ -147,10 +154,7 @@ public sealed class Lease : IDisposable
     {
         lock (gate)
         {
-            if (!disposed && block.IsLeftByError)
-            {
-                cloudlicenses_lease_set_undelivered(handle);
-            }
+            NoteCrash();
             Silence();
             NoteLoss();
             disposed = true;
@@ -207,6 +211,14 @@ public sealed class Lease : IDisposable
         {
             cloudlicenses_error_free(cloudlicenses_lease_on_lost(handle, null, IntPtr.Zero));
             Watched.TryRemove(handle.DangerousGetHandle(), out _);
+        }
+    }
+
+    private void NoteCrash()
+    {
+        if (!disposed && block.IsLeftByError)
+        {
+            cloudlicenses_lease_set_undelivered(handle);
         }
     }
 

@@ -77,7 +77,10 @@ public sealed class LicenseClientOptions
     /// <summary>Sends each call by itself. Otherwise concurrent calls share a request.</summary>
     public bool Separate { get; set; }
 
-    /// <summary>False keeps the seats while the program ends, until it disposes of the client.</summary>
+    /// <summary>
+    /// False keeps the seats while the program ends, until it disposes of the client. <see cref="Lease.Lost"/> is not canceled
+    /// during that time, so check <see cref="Lease.IsHeld"/>.
+    /// </summary>
     public bool ReturnAtExit { get; set; } = true;
 
     internal void CopyTo(OptionsHandle options)

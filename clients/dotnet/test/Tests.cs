@@ -12,6 +12,7 @@ internal static class Tests
         CollectionKeepsSeatsAndCallbacks, CollectionInTheQueue, DisposeFromTheLoss, DisposeFromTheQueue, ExceptionFromTheQueue,
         CancelingAWait, CancelingReturnsALateGrant, DisposedLease, Strings, FingerprintOfTheEntryAssembly, ExitFromACallback, MissingLibrary,
         AnErrorThatLeavesUsingIsACrash, CancellationsAndCaughtErrorsAreNone, UnhandledInsideUsing, UnhandledWithOwnReturn,
+        AnHttpTimeoutIsACrash, ASwallowedCancellationHidesNoError, ReturnSeesAPassingError,
     ];
 
     private static async Task<int> Main(string[] arguments)
@@ -186,7 +187,7 @@ internal static class Tests
     private static async Task CancellationsAndCaughtErrorsAreNone(Server server)
     {
         using LicenseClient client = server.Connect();
-        await Throws<OperationCanceledException>(() => Work(client.Checkout(new("alice")), new OperationCanceledException()).GetAwaiter().GetResult());
+        await Throws<OperationCanceledException>(() => ThrowThrough(new OperationCanceledException(), client.Checkout(new("alice")).Dispose));
         using (client.Checkout(new("alice")))
         {
             try
@@ -201,6 +202,57 @@ internal static class Tests
         }
         await Until(() => server.Count("return") + server.Count("crash") == 3);
         Equal(0, server.Count("crash"));
+    }
+
+    private static async Task AnHttpTimeoutIsACrash(Server server)
+    {
+        using LicenseClient client = server.Connect();
+        var timeout = new TaskCanceledException("HttpClient.Timeout has elapsed", new TimeoutException());
+        await Throws<TaskCanceledException>(() => ThrowThrough(timeout, client.Checkout(new("alice")).Dispose));
+        await ReturnedAsCrashed(server);
+    }
+
+    private static async Task ASwallowedCancellationHidesNoError(Server server)
+    {
+        using LicenseClient client = server.Connect();
+        Lease lease = client.Checkout(new("alice"));
+        await Throws<FormatException>(() => ThrowThrough(new FormatException(), () =>
+        {
+            try
+            {
+                throw new OperationCanceledException();
+            }
+            catch (OperationCanceledException)
+            {
+            }
+            lease.Dispose();
+        }));
+        await ReturnedAsCrashed(server);
+    }
+
+    private static async Task ReturnSeesAPassingError(Server server)
+    {
+        using LicenseClient client = server.Connect();
+        await Throws<FormatException>(() => ThrowThrough(new FormatException(), client.Checkout(new("alice")).Return));
+        await ReturnedAsCrashed(server);
+    }
+
+    private static async Task ReturnedAsCrashed(Server server)
+    {
+        await Until(() => server.Count("return") + server.Count("crash") > 0);
+        Equal((1, 0), (server.Count("crash"), server.Count("return")));
+    }
+
+    private static object ThrowThrough(Exception error, Action cleanup)
+    {
+        try
+        {
+            throw error;
+        }
+        finally
+        {
+            cleanup();
+        }
     }
 
     private static async Task<object> Work(IDisposable held, Exception error)
