@@ -8,9 +8,11 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"regexp"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -144,15 +146,20 @@ func ProcessExitCode(err error) int {
 // Command is cli.Execute.
 type Command func(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int
 
-// Execute runs a command line in the test's process. Main sets it.
+// Execute runs a command line in the test's process, or `run` in one of its own. Main sets it.
 var Execute Command
 
 // Main runs a package's tests, or the command line if AsBinary is set. Package cli imports the packages that are
 // tested, so each calls Main from an external test file and passes cli.Execute.
 func Main(m *testing.M, command Command) {
-	Execute = command
 	if os.Getenv(AsBinary) != "" {
-		os.Exit(Execute(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
+		os.Exit(command(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
+	}
+	Execute = func(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+		if len(args) > 0 && args[0] == "run" { // it takes over the signals of its process, and may die of one
+			return inOwnProcess(ctx, args, stdin, stdout, stderr)
+		}
+		return command(ctx, args, stdin, stdout, stderr)
 	}
 	cache, err := os.MkdirTemp("", "cloudlicenses-test-")
 	if err != nil {
@@ -161,12 +168,31 @@ func Main(m *testing.M, command Command) {
 	_ = os.Setenv("XDG_STATE_HOME", cache)
 	_ = os.Setenv("XDG_CACHE_HOME", cache)  // clients note their leases there
 	_ = os.Setenv("XDG_CONFIG_HOME", cache) // and would read the developer's key from there
-	_ = os.Setenv(AsBinary, "1")            // run starts itself again
+	_ = os.Setenv(AsBinary, "1")            // for the processes that tests start
 	// Under the race detector, each process that a test starts would sleep for a second at its end.
 	_ = os.Setenv("GORACE", os.Getenv("GORACE")+" atexit_sleep_ms=0")
 	code := m.Run()
 	_ = os.RemoveAll(cache)
 	os.Exit(code)
+}
+
+// inOwnProcess returns the exit code that a shell would report.
+func inOwnProcess(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+	binary, err := os.Executable()
+	if err != nil {
+		panic(err)
+	}
+	cmd := exec.CommandContext(ctx, binary, args...)
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = stdin, stdout, stderr
+	cmd.WaitDelay = time.Second // what a program leaves running keeps its output open
+	if err := cmd.Run(); cmd.ProcessState == nil {
+		_, _ = fmt.Fprintln(stderr, err)
+		return cmdutil.ExitFailed
+	}
+	if status, _ := cmd.ProcessState.Sys().(syscall.WaitStatus); status.Signaled() {
+		return 128 + int(status.Signal())
+	}
+	return cmd.ProcessState.ExitCode()
 }
 
 func init() { cmdutil.HasMachineID = func() bool { return true } }

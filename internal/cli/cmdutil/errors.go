@@ -2,6 +2,7 @@ package cmdutil
 
 import (
 	"fmt"
+	"syscall"
 )
 
 // Exit codes. `run` also returns the codes of the program that it runs. Those from 64 on are of
@@ -37,6 +38,9 @@ func Usagef(format string, args ...any) error {
 
 // ExitError ends the process with the given code and no message, since the program that was
 // run has already printed its own.
-type ExitError struct{ Code int }
+type ExitError struct {
+	Code   int
+	Signal syscall.Signal // that has killed the program, or 0
+}
 
 func (e ExitError) Error() string { return fmt.Sprintf("exit code %d", e.Code) }

@@ -18,6 +18,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/clitest"
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+	"github.com/cloudlicenses/cloudlicenses/internal/cli/workstation/program"
 )
 
 // generateSeat gives the demo tenant a license with one seat, which can be borrowed for a week.
@@ -78,7 +79,7 @@ func waitInTheQueue(t *testing.T) {
 
 	require.Contains(t, clitest.Said(t, "leases --waiting"), "of this API key only")
 
-	if hasFront() { // the process behind leaves the queue
+	if program.HasFront() { // the process behind leaves the queue
 		carl := inBackground(t, "run", "--product", "cam", "--user", "carl", "--wait", "1h", "true")
 		carl.says(t, "place 3 in the queue")
 		require.NoError(t, carl.Process.Kill())
@@ -130,7 +131,7 @@ func borrowAndRunOffline(t *testing.T) {
 	program := inBackground(t, "run", "--product", "sim", "--on-lost", "stop", "--", "sleep", "60")
 	program.says(t, "sim is borrowed for 2d23h more")
 	fails(cmdutil.ExitNoServer, "Run this again when you are online", "borrow", "return", "--product", "sim", "--timeout", "300ms")
-	require.EqualError(t, program.Wait(), "exit status 143")
+	require.EqualError(t, program.Wait(), "signal: terminated")
 	require.Contains(t, clitest.MustRun(t, "borrow", "list"), "none: the return of "+seat.LeaseID+" is not finished")
 
 	fails(cmdutil.ExitNoServer, "of sim is not used: the return of "+seat.LeaseID+" is not finished; 'cloudlicenses borrow return' clears it away",
@@ -160,13 +161,13 @@ func borrowTwoProducts(t *testing.T) {
 		code, out, errs := clitest.RunCommand(t, slices.Concat([]string{"run", "--user", "ann"}, wish, []string{"sh", "-c", "echo $CLOUDLICENSES_LEASE_ID $CLOUDLICENSES_PRODUCT_ID; exit 3"})...)
 		require.Equal(t, []any{3, sim.LeaseID + " sim\n"}, []any{code, out}, errs)
 	}
-	text := clitest.FileWith(t, "no program")
+	text := clitest.FileWith(t, "#!/")
 	require.NoError(t, os.Chmod(text, 0o700))
 	require.Regexp(t, "^126 ", clitest.Said(t, "run --user ann --product fem "+text))
 	program := inBackground(t, "run", "--user", "ann", "--product", "fem", "--return-at-exit", "sh", "-c", "echo started >&2; exec sleep 60")
 	program.says(t, "started")
 	require.NoError(t, program.Process.Signal(syscall.SIGTERM))
-	require.EqualError(t, program.Wait(), "exit status 143")
+	require.EqualError(t, program.Wait(), "signal: terminated")
 
 	clitest.MustRun(t, "return", sim.LeaseID)
 	require.Regexp(t, `^0 LEASE.*\n`+fem.LeaseID+`\|fem\|.*\n$`, clitest.Said(t, "borrow list"))

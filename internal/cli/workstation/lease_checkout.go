@@ -6,7 +6,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -14,6 +13,7 @@ import (
 
 	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+	"github.com/cloudlicenses/cloudlicenses/internal/cli/workstation/program"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -23,6 +23,8 @@ type checkoutFlags struct {
 	products []string // as they were given
 	wait     time.Duration
 	timeout  time.Duration // the workstation's
+	// outlastsRateLimit is for a checkout without a wait.
+	outlastsRateLimit bool
 }
 
 // addSeatFlags adds the flags that say how many seats are wanted, and for whom.
@@ -107,13 +109,12 @@ func checkoutUnlessSignaled(ctx context.Context, client *licenseclient.Client, f
 func checkoutAlone(ctx context.Context, client *licenseclient.Client, flags *checkoutFlags, stderr io.Writer) (*licenseclient.Lease, error) {
 	signals := make(chan os.Signal, 1)
 	if flags.wait > 0 {
-		signal.Notify(signals, forwarded()...)
+		signal.Notify(signals, program.Endings()...)
 		defer signal.Stop(signals)
 	}
 	lease, err := checkoutUnlessSignaled(ctx, client, flags, stderr, signals)
 	if stopped, ok := errors.AsType[cmdutil.StoppedError](err); ok {
-		number, _ := stopped.Signal.(syscall.Signal)
-		return nil, cmdutil.CodedError{Err: err, Code: exitSignalBase + int(number)}
+		return nil, cmdutil.CodedError{Err: err, Code: program.EndedBy(stopped.Signal).Code}
 	} else if err != nil {
 		return nil, explainCheckout(ctx, client, &flags.request, err)
 	}

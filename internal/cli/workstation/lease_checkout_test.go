@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"os"
@@ -184,6 +185,35 @@ func TestAWrongURLIsNotWaitedFor(t *testing.T) {
 			began := time.Now()
 			_, err = (&checkoutFlags{wait: time.Hour, timeout: time.Minute}).checkout(t.Context(), client, io.Discard)
 			require.Equal(t, []any{cmdutil.ExitNoServer, time.Duration(0)}, []any{exitCodeOf(err), time.Since(began)}, "%v", err)
+		})
+	}
+}
+
+// TestRunOutlastsARateLimit: each refusal names the same number of seconds, and the last reply is a grant.
+func TestRunOutlastsARateLimit(t *testing.T) {
+	const told = "cloudlicenses: waiting for a rate limit, which ends in 1m1s: too many\n"
+	for _, c := range []struct {
+		seconds, refusals, asked, code int
+		told                           string
+	}{{61, 1, 2, 0, told}, {61, 3, 4, 0, told}, {61, 9, 5, cmdutil.ExitNoSeat, told}, {62, 1, 1, cmdutil.ExitNoSeat, ""}} {
+		synctest.Test(t, func(t *testing.T) {
+			replies := append(slices.Repeat([]string{`429 {"code":"rate_limited","retryable":true,"detail":"too many"}`}, c.refusals), granted(1))
+			s, keys := clitest.NewScripted(clitest.Script{clitest.Checkouts: replies}), map[string]int{}
+			client := clientOf(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				keys[r.Header.Get("Idempotency-Key")]++
+				w.Header().Set("Retry-After", fmt.Sprint(c.seconds))
+				s.ServeHTTP(w, r)
+			}))
+			var stderr strings.Builder
+			_, err := (&checkoutFlags{outlastsRateLimit: true}).checkout(t.Context(), client, &stderr)
+			if c.code == 0 {
+				require.NoError(t, err)
+				require.Greater(t, time.Since(s.Began), time.Duration(c.refusals*c.seconds)*time.Second, "not at the moment that all are told")
+			} else {
+				require.Equal(t, c.code, exitCodeOf(err))
+			}
+			require.Equal(t, c.told, stderr.String())
+			require.Equal(t, []int{c.asked}, slices.Collect(maps.Values(keys)), "under one key")
 		})
 	}
 }

@@ -58,9 +58,9 @@ func tellOverage(stderr io.Writer, lease *licenseclient.Lease) {
 func (r *licensedRun) announce(lease *licenseclient.Lease) <-chan struct{} {
 	if lease.ID != r.announced { // a lease that is resumed costs nothing more
 		r.announced = lease.ID
-		tellOverage(r.program.Stderr, lease)
+		tellOverage(r.stderr, lease)
 		if lease.Borrowed {
-			_, _ = fmt.Fprintf(r.program.Stderr, "cloudlicenses: %s is borrowed for %s more\n", lease.ProductID, roughSpan(time.Until(lease.ExpiresAt())))
+			_, _ = fmt.Fprintf(r.stderr, "cloudlicenses: %s is borrowed for %s more\n", lease.ProductID, roughSpan(time.Until(lease.ExpiresAt())))
 		}
 	}
 	return r.tellEnd(lease)
@@ -71,7 +71,7 @@ func (r *licensedRun) tellEnd(lease *licenseclient.Lease) <-chan struct{} {
 	end, changed := lease.LicenseEnd()
 	if !end.IsZero() && !end.Equal(r.toldEnd) {
 		r.toldEnd = end
-		TellEnd(r.program.Stderr, anyProductOf(lease), end)
+		TellEnd(r.stderr, anyProductOf(lease), end)
 	}
 	return changed
 }

@@ -21,12 +21,12 @@ const licenseOver = `409 {"code":"license_not_active","detail":"the license is r
 func seeThrough(t *testing.T, s *clitest.Scripted, onLost string) (string, error) {
 	told := &clitest.LockedBuffer{}
 	r, lease := runOfCAM(t, s, told)
-	r.onLost, r.started = onLost, pretended{time.Hour, make(chan os.Signal, 1)}
+	r.onLost, r.program = onLost, pretended{time.Hour, make(chan os.Signal, 1)}
 	keep, stop := context.WithCancel(t.Context())
 	defer stop()
 	lease.KeepAlive(keep)
 	r.announce(lease)
-	err := r.see(keep, stop, lease, nil)
+	err := r.see(keep, stop, lease)
 	return told.String(), err
 }
 

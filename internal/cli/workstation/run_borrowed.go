@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"os/signal"
 	"slices"
 	"strings"
 
@@ -74,20 +72,4 @@ func whyNotUsed(seat *licenseclient.BorrowedSeat, request *licenseclient.Checkou
 		return whyUnusable(err) + "; 'cloudlicenses borrow return' clears it away"
 	}
 	return fmt.Sprint(seat.Serves(*request))
-}
-
-// runBorrowed runs the program on a borrowed seat, which stays borrowed. If that ends first, the program goes
-// on as one whose lease has expired.
-func (r *licensedRun) runBorrowed(ctx context.Context, lease *licenseclient.Lease) error {
-	signals := make(chan os.Signal, 16)
-	signal.Notify(signals, forwarded()...)
-	defer signal.Stop(signals)
-	keep, stopKeeping := context.WithCancel(context.WithoutCancel(ctx))
-	defer stopKeeping()
-	lease.KeepAlive(keep)
-	r.announce(lease)
-	if err := r.start(lease); err != nil {
-		return notStarted(r.program.Stderr, err)
-	}
-	return r.see(keep, stopKeeping, lease, signals)
 }

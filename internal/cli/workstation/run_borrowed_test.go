@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -78,7 +77,7 @@ func useTheSeatOfAProgram(t *testing.T, file *cmdutil.ReadyFile) {
 	require.NoError(t, err)
 	lost.KeepAlive(t.Context())
 	<-lost.Lost()
-	r := &licensedRun{client: program, program: &exec.Cmd{Stderr: io.Discard}, product: "eda", flags: &checkoutFlags{request: request}}
+	r := &licensedRun{client: program, stderr: io.Discard, product: "eda", flags: &checkoutFlags{request: request}}
 	regained := <-r.regain(t.Context(), lost)
 	require.Equal(t, []any{seat.ID, true}, []any{regained.ID, regained.Borrowed})
 	offline.Store(false)

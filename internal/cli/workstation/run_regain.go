@@ -7,44 +7,45 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"time"
 
 	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// regain gets a seat for a program that has lost its own while it runs, as after an outage or the machine's
-// sleep, if that costs nothing extra: nobody has started anything. It tries until ctx ends, or until the
-// license server refuses for good, which closes the channel.
+// regain gets a seat for a program whose lease is lost, if that costs nothing extra: nobody has started anything. Either the
+// lease has lapsed in an outage, or its borrowed seat has ended, or the server has refused to replace it. regain tries until
+// ctx ends, or until the server refuses for good, which closes the channel.
 func (r *licensedRun) regain(ctx context.Context, lost *licenseclient.Lease) <-chan *licenseclient.Lease {
 	regained := make(chan *licenseclient.Lease, 1)
 	go func() {
 		defer close(regained)
-		g := regaining{licensedRun: r, lost: lost, gone: lost.Err()}
-		defer g.letGo(ctx)
+		g := regaining{licensedRun: r, lost: lost, lapsed: errors.Is(lost.Err(), licenseclient.ErrLeaseLapsed) && !lost.Borrowed}
+		lease, err := (*licenseclient.Lease)(nil), lost.Err()
+		if g.lapsed || lost.Borrowed {
+			lease, err = g.replace(ctx)
+		}
 		for pause := firstPause; ; pause = min(2*pause, lastPause) {
-			lease, err := g.try(ctx)
+			if exitCodeOf(err) == cmdutil.ExitNoSeat {
+				g.tell(err, false)
+				lease, err = g.queue(ctx)
+			}
 			if err == nil {
-				g.gone = nil
 				lease.KeepAlive(ctx)
 				regained <- lease
 				return
 			}
-			final, wait := refusedForGood(err), pause
 			if ctx.Err() != nil {
+				g.letGo(ctx)
 				return
 			}
+			final := refusedForGood(err)
 			if g.tell(err, final); final {
 				return
 			}
-			switch {
-			case exitCodeOf(err) != cmdutil.ExitNoServer, statusInBetween(err) == http.StatusForbidden:
-				wait = refusedPause
-			case g.lapsed():
-				wait = firstPause // a server that is back keeps the lease for one heartbeat interval
-			}
-			if pauseFor(ctx, wait) != nil {
-				return
+			if err = pauseFor(ctx, g.pauseAfter(err, pause)); err == nil {
+				lease, err = g.replace(ctx)
 			}
 		}
 	}()
@@ -71,18 +72,14 @@ func statusInBetween(err error) int {
 type regaining struct {
 	*licensedRun
 	lost *licenseclient.Lease
-	gone error // what is known of the lost lease; nil: the program has a seat again
-	told bool
+	// lapsed means that the server may still have the lost lease, and would refuse another because of it.
+	lapsed bool
+	told   bool
 }
 
-// lapsed reports whether the server may still have the lost lease, and would refuse another because of it.
-func (g *regaining) lapsed() bool {
-	return errors.Is(g.gone, licenseclient.ErrLeaseLapsed) && !g.lost.Borrowed
-}
-
-// try takes a borrowed seat, or else the lost lease up again, or else a free seat, or else a place in the queue.
-func (g *regaining) try(ctx context.Context) (*licenseclient.Lease, error) {
-	if g.lapsed() {
+// replace takes a borrowed seat, or else the lost lease up again, or else a seat that is free or paid for.
+func (g *regaining) replace(ctx context.Context) (*licenseclient.Lease, error) {
+	if g.lapsed {
 		if lease := borrowedLease(g.client, g.flags.request, g.product); lease != nil {
 			return lease, nil
 		}
@@ -90,27 +87,37 @@ func (g *regaining) try(ctx context.Context) (*licenseclient.Lease, error) {
 		if !errors.Is(err, licenseclient.ErrLeaseExpired) && !errors.Is(err, licenseclient.ErrLeaseNotFound) {
 			return lease, err
 		}
-		g.gone = err
+		g.lapsed = false
 	}
+	request := g.flags.request
+	request.ProductID, request.Fallbacks, request.Regain = g.product, nil, true
+	if !g.lost.Borrowed {
+		request.IdempotencyKey = core.ReplacementKey(g.lost.CurrentID(), cmp.Or(request.TTL, core.DefaultTTL))
+	}
+	return g.client.Checkout(ctx, request)
+}
+
+// queue waits for committed seats.
+func (g *regaining) queue(ctx context.Context) (*licenseclient.Lease, error) {
 	again := checkoutFlags{request: g.flags.request, wait: cmdutil.Day, timeout: g.flags.timeout}
 	again.request.ProductID, again.request.Fallbacks, again.request.NoOverage = g.product, nil, true
-	direct := again.request
-	direct.NoOverage, direct.Regain = g.flags.request.NoOverage, true
-	if !g.lost.Borrowed {
-		direct.IdempotencyKey = core.ReplacementKey(g.lost.ID, cmp.Or(direct.TTL, core.DefaultTTL))
-	}
-	lease, err := g.client.Checkout(ctx, direct)
-	if err == nil || exitCodeOf(err) != cmdutil.ExitNoSeat {
-		return lease, err
-	}
-	g.tell(err, false)
 	return again.checkout(ctx, g.client, io.Discard)
+}
+
+func (g *regaining) pauseAfter(err error, usual time.Duration) time.Duration {
+	switch {
+	case exitCodeOf(err) != cmdutil.ExitNoServer, statusInBetween(err) == http.StatusForbidden:
+		return refusedPause
+	case g.lapsed:
+		return firstPause // a server that is back keeps the lease for one heartbeat interval
+	}
+	return usual
 }
 
 // letGo returns a lease that the server may still have, when its program has ended. That of one that has crashed
 // is left to expire, so that a restart continues its use.
 func (g *regaining) letGo(ctx context.Context) {
-	if g.lapsed() && ctx.Err() != nil && !g.crashed.Load() {
+	if g.lapsed && !g.crashed.Load() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), returnSilence)
 		defer cancel()
 		_ = g.lost.Return(ctx) // or it expires
@@ -123,7 +130,7 @@ func (g *regaining) tell(err error, last bool) {
 		err = errors.New("no seat is free that costs nothing extra")
 	}
 	if !g.told || last {
-		_, _ = fmt.Fprintf(g.program.Stderr, "cloudlicenses: the program runs without a license: %v\n", explainServer(g.client, inFlags(err)))
+		_, _ = fmt.Fprintf(g.stderr, "cloudlicenses: the program runs without a license: %v\n", explainServer(g.client, inFlags(err)))
 	}
 	g.told = true
 }

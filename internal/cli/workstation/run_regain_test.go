@@ -6,7 +6,6 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"syscall"
@@ -27,12 +26,11 @@ type pretended struct {
 	signals chan os.Signal
 }
 
-func (pretended) Start() error { return nil }
+func (pretended) Interrupts() <-chan os.Signal { return nil }
 
-func (p pretended) Signal(s os.Signal) error {
-	p.signals <- s
-	return nil
-}
+func (pretended) Start([]string) error { return nil }
+
+func (p pretended) Stop() { p.signals <- syscall.SIGTERM }
 
 func (p pretended) Wait() error {
 	select {
@@ -46,7 +44,7 @@ func (p pretended) Wait() error {
 // runOfCAM is a run that has asked for cad and got its fallback, with the lease of its first checkout.
 func runOfCAM(t *testing.T, server http.Handler, told io.Writer) (*licensedRun, *licenseclient.Lease) {
 	r := &licensedRun{
-		client: clientOf(t, server), program: &exec.Cmd{Stderr: told}, product: "cam",
+		client: clientOf(t, server), stderr: told, product: "cam",
 		flags: &checkoutFlags{request: licenseclient.CheckoutRequest{ProductID: "cad", User: "ann", Fallbacks: []string{"cam"}}},
 	}
 	lease, err := r.client.Checkout(t.Context(), r.flags.request)
@@ -54,87 +52,79 @@ func runOfCAM(t *testing.T, server http.Handler, told io.Writer) (*licensedRun, 
 	return r, lease
 }
 
-// TestRunOutlivesItsLeases: each heartbeat finds its lease expired, the third after the program's end.
+// TestRunOutlivesItsLeases: the first two heartbeats find their leases ended, and the program ends before the third.
 func TestRunOutlivesItsLeases(t *testing.T) {
-	const lost = `cloudlicenses: lease-%d is lost: .*lease_expired.*\n`
-	const goesOn = lost + `cloudlicenses: the program goes on with lease-%d\n`
-	const without = lost + `cloudlicenses: the program runs without a license: .*\n`
-	for _, c := range []struct {
-		onLost         string
-		again          []string
-		ended          error
-		told, returned string
+	const (
+		expired, released, declined = `410 {"code":"lease_expired"}`, `410 {"code":"lease_released"}`, `409 {"code":"overage_declined"}`
+		lost, without               = `cloudlicenses: lease-2 is lost: .*%s.*\n`, `cloudlicenses: the program runs without a license: .*%s.*\n`
+		regains, queues             = `checkout {"product_id":"cam","user":"ann","regain":true}`, `checkout {"product_id":"cam","user":"ann","allow_overage":false,"wait_seconds":\d+.*}`
+	)
+	for name, c := range map[string]struct {
+		onLost, secondBeat string
+		then               []string // replies to checkouts after the first replacement
+		ended              error
+		told, asked        string
 	}{
-		{lostWarn, []string{granted(2), granted(3)}, nil, fmt.Sprintf(goesOn+goesOn, 1, 2, 2, 3), clitest.Returns + ` {"lease_id":"lease-3"}`},
-		{lostWarn, []string{clitest.NoSeat}, nil, fmt.Sprintf(without, 1), ""},
-		{lostWarn, []string{clitest.KeyRevoked}, nil, fmt.Sprintf(without, 1), ""},
-		{lostStop, []string{granted(2)}, cmdutil.StoppedError{Signal: syscall.SIGTERM}, fmt.Sprintf(lost, 1), ""},
+		"regained": {lostStop, expired, []string{granted(3)}, nil, "", regains + `return {"lease_id":"lease-3"}`},
+		"released": {lostWarn, released, nil, nil, fmt.Sprintf(lost, "lease_released"), ""},
+		"stopped":  {lostStop, expired, []string{declined}, cmdutil.StoppedError{Signal: syscall.SIGTERM}, fmt.Sprintf(lost, "overage_declined"), regains},
+		"refused":  {lostWarn, expired, []string{clitest.KeyRevoked}, nil, fmt.Sprintf(lost+without, "revoked", "revoked"), regains},
+		"queued": {
+			lostWarn, expired, []string{declined, granted(3)}, nil,
+			fmt.Sprintf(lost+without, "overage_declined", "costs nothing extra") + `cloudlicenses: the program goes on with lease-3\n`, regains + queues + `return {"lease_id":"lease-3"}`,
+		},
+		"refused in the queue": {
+			lostWarn, expired, []string{clitest.NoSeat, `202 {"ticket_id":"t","place":1}`, clitest.KeyRevoked}, nil,
+			fmt.Sprintf(lost+without+without, "no seat", "no seat", "revoked"), regains + queues + ".*",
+		},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			s := clitest.NewScripted(clitest.Script{clitest.Checkouts: append([]string{granted(1)}, c.again...), clitest.Heartbeats: {`410 {"code":"lease_expired"}`}, clitest.Returns: {clitest.Receipt}})
+			s := clitest.NewScripted(clitest.Script{
+				clitest.Checkouts: append([]string{granted(1), granted(2)}, c.then...), clitest.Heartbeats: {expired, c.secondBeat}, clitest.Returns: {clitest.Receipt},
+			})
 			told := &clitest.LockedBuffer{}
 			r, lease := runOfCAM(t, s, told)
-			r.onLost, r.started = c.onLost, pretended{205 * time.Second, make(chan os.Signal, 1)}
+			r.onLost, r.program = c.onLost, pretended{230 * time.Second, make(chan os.Signal, 1)}
 			keep, stop := context.WithCancel(t.Context())
 			defer stop()
 			lease.KeepAlive(keep)
-			require.Equal(t, c.ended, r.see(keep, stop, lease, nil))
-			require.Regexp(t, "^"+c.told+"$", told.String())
-			returned := slices.DeleteFunc(s.Changed(), func(request string) bool { return !strings.HasPrefix(request, clitest.Returns) })
-			require.Equal(t, c.returned, strings.Join(returned, "\n"))
+			require.Equal(t, c.ended, r.see(keep, stop, lease), name)
+			require.Regexp(t, "^"+c.told+"$", told.String(), name)
+			asked := slices.DeleteFunc(s.Changed()[1:], func(request string) bool { return strings.HasPrefix(request, clitest.Heartbeats) })
+			require.Regexp(t, "^"+regains+c.asked+"$", strings.ReplaceAll(strings.Join(asked, ""), "POST /api/v1/licenses/", ""), name)
 		})
 	}
 }
 
-// TestRegainingCostsNothing: the server limits the overage.
-func TestRegainingCostsNothing(t *testing.T) {
-	const asks = clitest.Checkouts + ` {"product_id":"cam","user":"ann",`
-	for declines, want := range map[bool]string{false: `"regain":true}`, true: `"allow_overage":false,"regain":true}`} {
-		synctest.Test(t, func(t *testing.T) {
-			s := clitest.NewScripted(clitest.Script{clitest.Checkouts: {granted(1), granted(2)}})
-			r, lost := runOfCAM(t, s, io.Discard)
-			r.flags.request.NoOverage = declines
-			require.Equal(t, "lease-2", (<-r.regain(t.Context(), lost)).ID)
-			require.Equal(t, []string{asks + want}, s.Changed()[1:])
-		})
-	}
-}
-
-// TestRunResumesItsLeaseAfterAnOutage that was longer than the TTL. A new checkout would be refused because of that lease.
+// TestRunResumesItsLeaseAfterAnOutage that was longer than the TTL. A new checkout would be refused because of that lease,
+// which has replaced the first one.
 func TestRunResumesItsLeaseAfterAnOutage(t *testing.T) {
-	for reply, want := range map[string]string{`{"lease_id":"lease-1","expires_at":"2026-01-02T04:00:00Z"}`: "lease-1", `410 {"code":"lease_expired"}`: "lease-2"} {
+	const expired = `410 {"code":"lease_expired"}`
+	for reply, want := range map[string]string{`{"lease_id":"lease-2","expires_at":"2026-01-02T04:00:00Z"}`: "lease-2", expired: "lease-3"} {
 		synctest.Test(t, func(t *testing.T) {
-			s := clitest.NewScripted(clitest.Script{clitest.Checkouts: {granted(1), granted(2)}, clitest.Heartbeats: {reply}, clitest.Returns: {clitest.Receipt}})
+			s := clitest.NewScripted(clitest.Script{clitest.Checkouts: {granted(1), granted(2), granted(3)}, clitest.Heartbeats: {expired, reply}, clitest.Returns: {clitest.Receipt}})
 			told := &clitest.LockedBuffer{}
 			r, lease := runOfCAM(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-				if since := time.Since(s.Began); since > 0 && since < time.Hour {
+				if since := time.Since(s.Began); since > 2*time.Minute && since < time.Hour {
 					time.Sleep(100 * time.Millisecond) // or the clock of synctest would never reach a deadline
 					w.WriteHeader(http.StatusBadGateway)
 					return
 				}
 				s.ServeHTTP(w, r)
 			}), told)
-			r.onLost, r.started = lostWarn, pretended{time.Hour + 5*time.Second, nil}
+			r.onLost, r.program = lostWarn, pretended{time.Hour + 5*time.Second, nil}
 			keep, stop := context.WithCancel(t.Context())
 			defer stop()
 			lease.KeepAlive(keep)
-			require.NoError(t, r.see(keep, stop, lease, nil))
-			require.Regexp(t, "^.*is lost.*\n.*without a license.*\n.*goes on with "+want+"\n$", told.String())
+			require.NoError(t, r.see(keep, stop, lease))
+			require.Regexp(t, "^.*lease-2 is lost.*\n.*without a license.*\n.*goes on with "+want+"\n$", told.String())
 			require.Contains(t, s.Changed(), clitest.Returns+` {"lease_id":"`+want+`"}`)
+			if reply == expired {
+				require.Regexp(t, "^replaces:lease-2:300:", s.Header(clitest.Checkouts, "Idempotency-Key"))
+				require.Contains(t, s.Changed()[len(s.Changed())-2], `"regain":true`)
+			}
 		})
 	}
-}
-
-// TestRegainingEndsAtARefusal, after waiting in the queue. The user hears of the first failure and the last.
-func TestRegainingEndsAtARefusal(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := clitest.NewScripted(clitest.Script{clitest.Checkouts: {granted(1), clitest.NoSeat, `202 {"ticket_id":"t","place":1}`, clitest.KeyRevoked}})
-		var told strings.Builder
-		r, lost := runOfCAM(t, s, &told)
-		require.Nil(t, <-r.regain(t.Context(), lost))
-		require.Contains(t, s.Changed()[2], `"allow_overage":false,"wait_seconds"`)
-		require.Regexp(t, "^.*without a license: .*no seat.*\n.*without a license: .*revoked.*\n$", told.String())
-	})
 }
 
 // TestRunTellsOfAReturnThatWaits: if the server is away when the program ends, the user is told.

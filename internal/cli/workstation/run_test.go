@@ -16,7 +16,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -26,6 +25,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/api"
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/clitest"
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
+	"github.com/cloudlicenses/cloudlicenses/internal/cli/workstation/program"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
@@ -38,7 +38,6 @@ func TestWorkstation(t *testing.T) {
 	t.Setenv("XDG_STATE_HOME", dir)
 	t.Setenv("LICENSE_SERVER_URL", file.Demo.TenantURL)
 	t.Setenv("LICENSE_API_KEY", file.Demo.APIKey)
-	t.Run("signals", func(t *testing.T) { passSignalsOn(t, &file) })
 	t.Run("what runs", func(t *testing.T) { keepTheLicenseOfWhatRuns(t, &file) })
 	t.Run("status", func(t *testing.T) { showStatus(t, &file) })
 	t.Run("wait", func(t *testing.T) { waitForASeat(t, &file) })
@@ -53,34 +52,6 @@ func TestWorkstation(t *testing.T) {
 	t.Run("completion", completeFlags)
 	t.Run("several products", func(t *testing.T) { takeSeveralProducts(t, &file) })
 	t.Run("borrow to the end", func(t *testing.T) { borrowToTheEnd(t, &file) })
-}
-
-// passSignalsOn uses a separate process, since signals are per process.
-func passSignalsOn(t *testing.T, file *cmdutil.ReadyFile) {
-	binary, err := os.Executable()
-	require.NoError(t, err)
-
-	run := exec.CommandContext(t.Context(), binary, "run", "--product", file.Demo.ProductID, "--",
-		"sh", "-c", `trap 'echo stopping; exit 9' TERM; echo started; while :; do sleep 0.05; done`)
-	run.Env = append(os.Environ(), clitest.AsBinary+"=1")
-	printed := &clitest.LockedBuffer{}
-	run.Stdout, run.Stderr = printed, printed
-	require.NoError(t, run.Start())
-	require.Eventually(t, func() bool { return strings.Contains(printed.String(), "started") }, time.Minute, 10*time.Millisecond)
-	require.Contains(t, clitest.MustRun(t, "leases"), file.Demo.ProductID)
-	require.NoError(t, run.Process.Signal(syscall.SIGTERM))
-	err = run.Wait()
-	var exit *exec.ExitError
-	require.ErrorAs(t, err, &exit, printed.String())
-	require.Equal(t, 9, exit.ExitCode(), "the program's own")
-	require.Contains(t, printed.String(), "stopping")
-	require.JSONEq(t, `[]`, clitest.MustRun(t, "leases", "-o", "json"), "the lease was returned")
-
-	code, _, errs := clitest.RunCommand(t, "run", "--product", "unknown", "--", "true")
-	require.Equal(t, cmdutil.ExitForbidden, code)
-	require.Contains(t, errs, "product_not_found")
-	code, _, _ = clitest.RunCommand(t, "run", "--product", file.Demo.ProductID, "--", "/does/not/exist")
-	require.Equal(t, exitNotFound, code)
 }
 
 // keepTheLicenseOfWhatRuns: a program has its license for as long as it runs, although its launcher
@@ -185,6 +156,7 @@ func keepTheLicenseOfWhatRuns(t *testing.T, file *cmdutil.ReadyFile) {
 // waitForASeat: without --wait a script can tell "no seat free" from a failure; with it,
 // the program starts as soon as a seat comes free.
 func waitForASeat(t *testing.T, file *cmdutil.ReadyFile) {
+	require.Regexp(t, "^77 .*product_not_found", said(t, "run --product unknown true"))
 	var all struct {
 		ID string `json:"lease_id"`
 	}
@@ -267,59 +239,6 @@ func TestRunTellsOfHTTPS(t *testing.T) {
 	}
 }
 
-// TestRunRegainsItsSeat: if the lease expires while the program runs, as after the machine's sleep, the
-// program goes on with a new one. One that an administrator has released is not replaced.
-func TestRunRegainsItsSeat(t *testing.T) {
-	for ended, want := range map[string]string{"lease_expired": "lease-2", "lease_released": ""} {
-		var mu sync.Mutex
-		var leases int
-		var returned string
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			mu.Lock()
-			defer mu.Unlock()
-			now := time.Now().UTC()
-			var sent struct {
-				ID string `json:"lease_id"`
-			}
-			_ = json.NewDecoder(r.Body).Decode(&sent)
-			switch {
-			case strings.HasSuffix(r.URL.Path, "/checkout"):
-				leases++
-				w.WriteHeader(http.StatusCreated)
-				_ = json.NewEncoder(w).Encode(map[string]any{
-					"lease_id": fmt.Sprintf("lease-%d", leases), "license_id": "l", "product_id": "p", "user": "u", "type": "commit", "count": 1,
-					"issued_at": now, "expires_at": now.Add(3 * time.Second), "heartbeat_seconds": 0.2,
-				})
-			case strings.HasSuffix(r.URL.Path, "/heartbeat") && sent.ID == "lease-1":
-				w.WriteHeader(http.StatusGone)
-				_, _ = fmt.Fprintf(w, `{"code":%q,"status":410}`, ended)
-			case strings.HasSuffix(r.URL.Path, "/heartbeat"):
-				_ = json.NewEncoder(w).Encode(map[string]any{"lease_id": sent.ID, "expires_at": now.Add(3 * time.Second)})
-			default:
-				returned = sent.ID
-				_ = json.NewEncoder(w).Encode(map[string]any{"lease_id": sent.ID, "type": "commit", "returned_at": now, "reason": "returned"})
-			}
-		}))
-		t.Setenv("LICENSE_SERVER_URL", server.URL)
-		t.Setenv("LICENSE_API_KEY", "clsk_acme_x")
-		stdin, program := io.Pipe()
-		stdout, stderr := &clitest.LockedBuffer{}, &clitest.LockedBuffer{}
-		exited := make(chan int, 1)
-		go func() {
-			exited <- clitest.Execute(t.Context(), []string{"run", "--product", "p", "--", "cat"}, stdin, stdout, stderr)
-		}()
-		told := "the program goes on with lease-2"
-		if want == "" {
-			told = "lease-1 is lost"
-		}
-		require.Eventually(t, func() bool { return strings.Contains(stderr.String(), told) }, time.Minute, 10*time.Millisecond)
-		require.NoError(t, program.Close())
-		require.Equal(t, cmdutil.ExitOK, <-exited, stderr.String())
-		server.Close()
-		require.Equal(t, want, returned, stderr.String())
-	}
-}
-
 // TestRunTellsOfACrash: a program that a signal ends is returned as crashed, so that starting it again is
 // no second use; one that somebody ends, or that fails, is not.
 func TestRunTellsOfACrash(t *testing.T) {
@@ -339,23 +258,24 @@ func TestRunTellsOfACrash(t *testing.T) {
 		}
 	}
 	for code, want := range map[int]bool{127: false, 128: false, 129: false, 130: false, 131: false, 132: true, 141: false, 191: true, 192: false} {
-		require.Equal(t, want, crashed(cmdutil.ExitError{Code: code}), code)
+		require.Equal(t, want, program.Crashed(cmdutil.ExitError{Code: code}), code)
 	}
 }
 
 // TestRunStartsAsAShellDoes: the program has the name that was typed, and one that can't start holds no seat.
 func TestRunStartsAsAShellDoes(t *testing.T) {
 	t.Setenv("OWN", "kept")
+	t.Setenv("CLOUDLICENSES_LEASE_ID", "of an outer run")
 	s := clitest.PlayLicenses(t, clitest.Script{clitest.Checkouts: {granted(1)}, clitest.Returns: {clitest.Receipt}})
 	require.Equal(t, "sh kept lease-1 cam\n", clitest.MustRun(t, "run", "--product", "cad", "sh", "-c", "echo $0 $OWN $CLOUDLICENSES_LEASE_ID $CLOUDLICENSES_PRODUCT_ID"))
 	require.Regexp(t, `^cloudlicenses-run/\S+ `, s.Header(clitest.Checkouts, "User-Agent"))
 	require.Empty(t, s.Header(clitest.Checkouts, "X-App-Fingerprint"))
 
-	s, text := clitest.PlayLicenses(t, s.Replies), clitest.FileWith(t, "no program")
+	s, text := clitest.PlayLicenses(t, s.Replies), clitest.FileWith(t, "#!/no/interpreter\n")
 	require.Regexp(t, "^127 cloudlicenses: .*not found", clitest.Said(t, "run --product cad no-such-program"))
 	require.Regexp(t, "^126 cloudlicenses: .*permission denied", clitest.Said(t, "run --product cad "+text))
 	require.Empty(t, s.Changed())
 	require.NoError(t, os.Chmod(text, 0o700))
-	require.Regexp(t, "^126 cloudlicenses: .*exec format error", clitest.Said(t, "run --product cad "+text))
+	require.Regexp(t, "^127 cloudlicenses: .*no such file", clitest.Said(t, "run --product cad "+text))
 	require.Equal(t, []string{clitest.Returns + ` {"lease_id":"lease-1","crashed":true}`}, s.Changed()[1:])
 }

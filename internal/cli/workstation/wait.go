@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net/http"
 	"slices"
+	"sync"
 	"time"
 
 	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
@@ -33,7 +35,9 @@ func pauseFor(ctx context.Context, d time.Duration) error {
 // checkout checks a seat out, and waits for one if the user asked for that: in the server's queue or, while
 // that takes no such checkout, by asking again and again.
 func (f *checkoutFlags) checkout(ctx context.Context, client *licenseclient.Client, stderr io.Writer) (*licenseclient.Lease, error) {
-	if f.wait <= 0 {
+	if f.wait <= 0 && f.outlastsRateLimit {
+		return f.outlastRateLimit(ctx, client, stderr)
+	} else if f.wait <= 0 {
 		return client.Checkout(ctx, f.request)
 	}
 	// Each try is for the queue: the server counts a refusal as lost demand, and has its own rules of overage for who waits.
@@ -66,6 +70,47 @@ func (f *checkoutFlags) checkout(ctx context.Context, client *licenseclient.Clie
 		}
 		pause = min(2*pause, longest)
 	}
+}
+
+// A checkout without --wait outlasts a limit per minute, which counts the current second too. If more programs wait than
+// a minute allows, some are refused again, and take their turn in one of the next minutes.
+const (
+	longestRateLimit = time.Minute + time.Second
+	ratePatience     = 5 * time.Minute
+)
+
+// outlastRateLimit repeats a checkout for as long as a rate limit refuses it that is about to end.
+func (f *checkoutFlags) outlastRateLimit(ctx context.Context, client *licenseclient.Client, stderr io.Writer) (*licenseclient.Lease, error) {
+	request, until := f.request, time.Now().Add(ratePatience)
+	var once sync.Once
+	request.IdempotencyKey = licenseclient.NewIdempotencyKey()
+	request.OnRetry = func(err error) { // the client itself waits for a limit that ends within --timeout
+		if limit := rateLimitIn(err); limit != nil {
+			once.Do(func() {
+				_, _ = fmt.Fprintf(stderr, "cloudlicenses: waiting for a rate limit, which ends in %s: %s\n", limit.RetryAfter, limit.Detail)
+			})
+		}
+	}
+	for {
+		lease, err := client.Checkout(ctx, request)
+		limit := rateLimitIn(err)
+		if limit == nil || limit.RetryAfter > min(longestRateLimit, time.Until(until)) {
+			return lease, err
+		}
+		request.OnRetry(err)
+		// All who wait are told the same second, in which only a part of the limit comes free.
+		if err := pauseFor(ctx, limit.RetryAfter+rand.N(firstPause+limit.RetryAfter/10)); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// rateLimitIn returns the refusal by a rate limit that an error wraps, or nil.
+func rateLimitIn(err error) *licenseclient.Error {
+	if refusal, ok := errors.AsType[*licenseclient.Error](err); ok && refusal.Code == licenseclient.ErrRateLimited {
+		return refusal
+	}
+	return nil
 }
 
 // queueCannotHelp reports whether the queue has refused a checkout because the license or a limit would be too small even if
@@ -174,8 +219,8 @@ func (n *waitNews) noSeat() {
 }
 
 func (n *waitNews) refused(err error) {
-	if refusal, ok := errors.AsType[*licenseclient.Error](err); ok && refusal.Code == licenseclient.ErrRateLimited {
-		n.waitsFor(refusal.Detail + "; waiting")
+	if limit := rateLimitIn(err); limit != nil {
+		n.waitsFor(limit.Detail + "; waiting")
 	} else {
 		n.noSeat()
 	}

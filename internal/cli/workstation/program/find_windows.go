@@ -1,8 +1,7 @@
-package workstation
+package program
 
 import (
 	"errors"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -10,6 +9,12 @@ import (
 
 	"golang.org/x/sys/windows"
 )
+
+// Find returns why a program can't be started, as far as that shows without trying. So a typing error takes no seat.
+func Find(args []string) error {
+	_, err := findProgram(args)
+	return err
+}
 
 // findProgram returns the command that cmd.exe would run, which looks in the current folder first.
 func findProgram(args []string) (*exec.Cmd, error) {
@@ -43,19 +48,3 @@ func batchLine(path string, args []string) string {
 	}
 	return `cmd.exe /s /c "` + strings.Join(words, " ") + `"`
 }
-
-// programSignals are those that Windows has: SIGINT stands for Ctrl-C and Ctrl-Break, SIGTERM
-// for a closed window, a log-off and a shutdown.
-var programSignals = []os.Signal{syscall.SIGINT, syscall.SIGTERM}
-
-// fromTerminal returns true, since Windows tells every program of the console.
-func fromTerminal(os.Signal) bool { return true }
-
-// crashCode reports whether an exit code is an error's NTSTATUS, but for that of Ctrl-C.
-func crashCode(code int) bool {
-	const severity, controlC = 0xC0000000, 0xC000013A
-	return uint32(code) >= severity && uint32(code) != controlC
-}
-
-// stopSignal ends a program. Windows has no signal that asks for it.
-const stopSignal = syscall.SIGKILL

@@ -1,4 +1,4 @@
-package workstation
+package program
 
 import (
 	"bufio"
@@ -16,26 +16,23 @@ import (
 	"time"
 	"unsafe"
 
-	"github.com/spf13/cobra"
 	"golang.org/x/sys/windows"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil"
 )
 
-// As on Linux, `run` is two processes. The one behind holds the lease, and a job object with the program and all
-// that it starts. It leaves the console, since closing that window would end it, and so the one in front prints its
+// The process behind holds a job object with the program and all that it starts.
+// It leaves the console, since closing that window would end it, and so the one in front prints its
 // messages. That one ends with the program, and may be killed. If the one behind is killed, Windows ends the job.
-
-// behindFlag tells the process behind that it is the one, and its handle for reports.
-const behindFlag = "behind"
 
 // exitReport is the line by which the process behind tells the program's exit code. All others are messages.
 const exitReport = "\x00%d\n"
 
-func hasFront() bool { return true }
+// HasFront reports whether `run` can be two processes.
+func HasFront() bool { return true }
 
-// runInFront starts the process behind and waits for it, or for its word that the program has ended.
-func runInFront(cmd *cobra.Command, _ []string) error {
+// InFront starts the process behind and waits for it, or for its word that the program has ended.
+func InFront() error {
 	self, err := os.Executable()
 	if err != nil {
 		return err
@@ -45,12 +42,12 @@ func runInFront(cmd *cobra.Command, _ []string) error {
 		return err
 	}
 	defer reader.Close()
-	behind := exec.Command(self, append([]string{fmt.Sprintf("--%s=%d", behindFlag, writer.Fd())}, os.Args[1:]...)...)
+	behind := exec.Command(self, append([]string{fmt.Sprintf("--%s=%d", BehindFlag, writer.Fd())}, os.Args[1:]...)...)
 	behind.SysProcAttr = &syscall.SysProcAttr{AdditionalInheritedHandles: []syscall.Handle{syscall.Handle(writer.Fd())}}
-	behind.Stdin, behind.Stdout, behind.Stderr = cmd.InOrStdin(), cmd.OutOrStdout(), cmd.ErrOrStderr()
+	behind.Stdin, behind.Stdout, behind.Stderr = os.Stdin, os.Stdout, os.Stderr
 
 	ignored := make(chan os.Signal, 1) // the console tells the others too, and they decide
-	signal.Notify(ignored, forwarded()...)
+	signal.Notify(ignored, Endings()...)
 	defer signal.Stop(ignored)
 	err = behind.Start()
 	_ = writer.Close()
@@ -60,11 +57,11 @@ func runInFront(cmd *cobra.Command, _ []string) error {
 	for reports := bufio.NewReader(reader); ; {
 		line, err := reports.ReadString('\n')
 		if err != nil {
-			return exitOf(behind.Wait())
+			return waitFor(behind.Process)
 		}
 		var code int
 		if _, err := fmt.Sscanf(line, exitReport, &code); err != nil {
-			_, _ = fmt.Fprint(cmd.ErrOrStderr(), line)
+			_, _ = fmt.Fprint(os.Stderr, line)
 		} else if code == cmdutil.ExitOK {
 			return nil
 		} else {
@@ -76,13 +73,16 @@ func runInFront(cmd *cobra.Command, _ []string) error {
 // family is the program and all that it starts, but for what asks to break away from its job, as a daemon does.
 type family struct {
 	*exec.Cmd
-	job     windows.Handle // stays open until this process ends
+	job     windows.Handle // stays open until this process ends; without one, only the program counts
 	report  *os.File       // to the process in front
 	stopped atomic.Bool
 }
 
-// adopt makes the job for the program. The context ends with the process in front.
-func adopt(ctx context.Context, program *exec.Cmd, handle int) (context.Context, child, error) {
+// adopt makes the job for the program, in the process behind. The context ends with the process in front.
+func adopt(ctx context.Context, handle int) (context.Context, *family, error) {
+	if handle == 0 {
+		return ctx, &family{}, nil
+	}
 	job, err := windows.CreateJobObject(nil, nil)
 	if err == nil {
 		var limits windows.JOBOBJECT_EXTENDED_LIMIT_INFORMATION
@@ -100,7 +100,7 @@ func adopt(ctx context.Context, program *exec.Cmd, handle int) (context.Context,
 		}
 		cancel(errors.New("stopped"))
 	}()
-	return ctx, &family{Cmd: program, job: job, report: os.NewFile(uintptr(handle), "report")}, nil
+	return ctx, &family{job: job, report: os.NewFile(uintptr(handle), "report")}, nil
 }
 
 var (
@@ -118,27 +118,34 @@ func callJob[T any](function *windows.LazyProc, job windows.Handle, class uintpt
 	return nil
 }
 
-// Start lets the program run only once it is in the job, so that nothing that it starts is missed.
-func (f *family) Start() error {
+// start lets the program run only once it is in the job, so that nothing that it starts is missed. It returns
+// where messages go from now on.
+func (f *family) start(args, env []string) (messages *os.File, err error) {
+	if f.Cmd, err = findProgram(args); err != nil {
+		return nil, err
+	}
+	f.Env, f.Stdin, f.Stdout, f.Stderr = env, os.Stdin, os.Stdout, os.Stderr
+	if f.job == 0 {
+		return os.Stderr, f.Start()
+	}
 	f.SysProcAttr.CreationFlags |= windows.CREATE_SUSPENDED
-	if err := f.Cmd.Start(); err != nil {
-		return err
+	if err := f.Start(); err != nil {
+		return nil, err
 	}
 	var joined error
-	err := f.Process.WithHandle(func(process uintptr) { joined = windows.AssignProcessToJobObject(f.job, windows.Handle(process)) })
+	err = f.Process.WithHandle(func(process uintptr) { joined = windows.AssignProcessToJobObject(f.job, windows.Handle(process)) })
 	if err = errors.Join(err, joined); err == nil {
 		err = resume(uint32(f.Process.Pid))
 	}
 	if err != nil {
 		_ = f.Process.Kill()
-		return fmt.Errorf("start %s in a job object (--return-at-exit needs none): %w", f.Args[0], err)
+		return nil, fmt.Errorf("start %s in a job object (--return-at-exit needs none): %w", f.Args[0], err)
 	}
-	f.Stderr = f.report
 	for _, file := range []*os.File{os.Stdin, os.Stdout, os.Stderr} { // whoever reads them waits for all who have them
 		_ = file.Close()
 	}
 	_, _, _ = freeConsole.Call()
-	return nil
+	return f.report, nil
 }
 
 // resume lets the threads of a suspended process run. Package exec keeps no handle of them.
@@ -169,27 +176,36 @@ func resume(pid uint32) error {
 // jobLook is how often the job is looked at once the program has ended: Windows does not promise to tell when it is empty.
 const jobLook = 200 * time.Millisecond
 
-// Wait waits for the whole family, and returns how the program ended. It tells the process in front if others go on.
-func (f *family) Wait() error {
-	ended := f.Cmd.Wait()
-	for looks := 0; ; looks++ {
+// wait waits for the whole family, and returns how the program ended. It tells the process in front if others go on.
+func (f *family) wait() error {
+	ended := waitFor(f.Process)
+	exit, _ := errors.AsType[cmdutil.ExitError](ended)
+	for looks := 0; f.job != 0; looks++ {
 		left := f.left()
 		if len(left) == 0 {
-			return ended
+			break
 		}
 		if looks == 1 && !f.stopped.Load() { // at the first look they may be ending together, as after Ctrl-C
 			_, _ = fmt.Fprintf(f.report, leftRunning, f.Args[0], strings.Join(left, ", "))
-			_, _ = fmt.Fprintf(f.report, exitReport, f.ProcessState.ExitCode())
+			_, _ = fmt.Fprintf(f.report, exitReport, exit.Code)
 		}
 		time.Sleep(jobLook)
 	}
+	return ended
 }
 
-// Signal ends the whole family. It is never asked to pass anything else on: see fromTerminal.
-func (f *family) Signal(os.Signal) error {
+// stop ends the whole family. Windows has no signal that asks for that.
+func (f *family) stop() {
 	f.stopped.Store(true)
-	return windows.TerminateJobObject(f.job, 1)
+	if f.job == 0 {
+		_ = f.Process.Kill()
+	} else {
+		_ = windows.TerminateJobObject(f.job, 1)
+	}
 }
+
+// pass does nothing, since Windows tells every program of the console.
+func (*family) pass(os.Signal) {}
 
 // left returns the names of the job's processes, or of some of them if there are many.
 func (f *family) left() (names []string) {
