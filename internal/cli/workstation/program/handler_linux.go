@@ -100,7 +100,7 @@ func withMask(blocked sigset, f func()) (usual sigset) {
 // second does so if a process has sent the signal, and else goes on to runtimeHandler.
 func handlers() (onSignal, onFault uintptr)
 
-var handlerPipe, runtimeHandler uintptr
+var handlerPipe, runtimeHandler uintptr //nolint:unused // the handlers read them
 
 // catcher has the signals of this process.
 type catcher struct {
