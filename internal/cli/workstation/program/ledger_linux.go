@@ -13,6 +13,10 @@ import (
 // signal each process by itself. It is also how late the program gets a signal that was sent only to run.
 const signalWindow = 100 * time.Millisecond
 
+// senderWindow is how long a signal of the witness waits for one of run from the same sender. That delays nothing, and on
+// a busy machine the thread that handles it may lag behind a mark.
+const senderWindow = 2 * time.Second
+
 // ledger pairs the signals of run with those of the witness.
 type ledger struct {
 	held []entry // run's, which are not decided yet
@@ -22,6 +26,7 @@ type ledger struct {
 type entry struct {
 	info
 	at     time.Time
+	window time.Duration // for which it waits to be paired
 	paired bool
 	// lingers is for a signal of the witness whose sender is known to signal run twice, as timeout(1) does.
 	lingers bool
@@ -34,7 +39,12 @@ func (l *ledger) hold(s info, now time.Time) {
 	} else if s.signal() == unix.SIGCONT {
 		l.discard(stopping)
 	}
-	l.held = append(l.held, entry{info: s, at: now})
+	l.held = append(l.held, entry{info: s, at: now, window: signalWindow})
+}
+
+// see notes a signal of the witness.
+func (l *ledger) see(s info, now time.Time, lingers bool) {
+	l.seen = append(l.seen, entry{info: s, at: now, window: senderWindow, lingers: lingers})
 }
 
 func (l *ledger) discard(signals sigset) {
@@ -61,7 +71,10 @@ func (l *ledger) settle(asOf time.Time) (decided []entry) {
 // pair finds the signal of run that belongs to one of the witness. The kernel queues only real-time signals: of another
 // kind, a program would have got one for all that a sender fires at it and its group in one go.
 func (l *ledger) pair(seen *entry) {
-	same := func(e entry) bool { return e.Number == seen.Number && !e.paired }
+	same := func(e entry) bool {
+		near := e.at.Sub(seen.at) < signalWindow || e.Sender == seen.Sender
+		return e.Number == seen.Number && !e.paired && near
+	}
 	if i := slices.IndexFunc(l.held, same); i >= 0 && !seen.paired {
 		l.held[i].paired, seen.paired = true, true
 	}
@@ -72,10 +85,13 @@ func (l *ledger) pair(seen *entry) {
 
 // until returns how long an entry waits for its counterparts.
 func (e entry) until() time.Time {
-	if e.paired && !e.lingers {
-		return e.at
+	switch {
+	case !e.paired:
+		return e.at.Add(e.window)
+	case e.lingers:
+		return e.at.Add(signalWindow)
 	}
-	return e.at.Add(signalWindow)
+	return e.at
 }
 
 // next returns when to settle again, if anything is undecided.

@@ -148,7 +148,7 @@ func TestTerminal(t *testing.T) {
 		"keys in a group apart":     {"set -m; run apart probe; :", keys},
 		"keys without a shell":      {"exec run probe", keys},
 		"Ctrl-C ends a loop":        {`trap 'echo = over' EXIT; for i in 1 2; do run sh -c 'echo = ready; read a'; done`, "ready; type \x03; over"},
-		"unless it is handled":      {`for i in 1 2; do run bash -c 'trap "exit 130" INT; echo = ready; read a'; done`, "ready; type \x03; ready"},
+		"unless it is handled":      {`for i in 1 2; do run bash -c 'trap "exit 130" INT; echo = ready; for i in {1..600}; do read -t 0.1; done'; done`, "ready; type \x03; ready"},
 		"Ctrl-Z and fg":             {"set -m; run " + reads + resumes, "ready; type a\n; a; type \x1a; 148; type b\n; b; 0"},
 		"Ctrl-Z in a group apart":   {"set -m; run apart /bin/" + reads + resumes, "ready; type a\n; a; type \x1a; 148; type b\n; b; 0"},
 		"SIGTSTP for run":           {"set -m; run " + reads + resumes, "ready; pid 20; 148; type a\nb\n; a; b; 0"},
@@ -199,15 +199,15 @@ func TestLedger(t *testing.T) {
 		passed int
 	}{
 		{15, "r", 1}, {15, "rr", 2}, {15, "rw", 0}, {15, "wr", 0}, {15, "rrw", 0}, {15, "rwr", 1}, {15, "rWr", 0},
-		{15, "row", 1}, {15, "r...w", 1}, {15, "w...r", 1}, {34, "rrw", 1}, {34, "wwrr", 0}, {34, "rWr", 1},
+		{15, "row", 1}, {15, "r...w", 1}, {15, "w...r", 0}, {15, "wo", 0}, {15, "w...o", 1}, {34, "rrw", 1}, {34, "wwrr", 0}, {34, "rWr", 1},
 	} {
 		var l ledger
 		passed, now, s := 0, time.Now(), info{Number: int32(c.signal)}
-		for _, event := range c.events + "...." {
+		for _, event := range c.events + strings.Repeat(".", 50) {
 			if now = now.Add(40 * time.Millisecond); event == 'r' || event == 'o' {
 				l.hold(info{Number: s.Number, Sender: event - 'r'}, now)
 			} else if event != '.' {
-				l.seen = append(l.seen, entry{info: s, at: now, lingers: event == 'W'})
+				l.see(s, now, event == 'W')
 			}
 			passed += len(slices.DeleteFunc(l.settle(now), func(e entry) bool { return e.paired }))
 		}

@@ -142,7 +142,7 @@ func (r *relay) see(s info) {
 		return
 	}
 	r.note(s)
-	r.ledger.seen = append(r.ledger.seen, entry{info: s, at: time.Now(), lingers: fromLeader(s)})
+	r.ledger.see(s, time.Now(), fromLeader(s))
 	r.askForMark()
 }
 

@@ -106,7 +106,7 @@ func (m *witnessMemory) fork() (pid uintptr, errno syscall.Errno) {
 }
 
 // witnessPatience bounds the wait for a witness that somebody has stopped.
-const witnessPatience = time.Second
+const witnessPatience = 5 * time.Second
 
 // rest returns the signals that have been sent to the witness, and have not come from seen yet.
 func (w *witness) rest() (signals []info) {
