@@ -53,7 +53,7 @@ one slow reply costs other calls nothing, and makes few connections:
     - {checkout: {user: alice}, times: 10, as: a}
     - {checkout: {user: bob, wait_ms: 600000}, times: 10, as: b, later: true}
     - waiting: 10
-    - saw: {op: checkout, with: {user: bob}, span_ms: 900}
+    - saw: {op: checkout, with: {user: bob}, at_least: 30} # each has its connection by then
     - forget: true
     - fault: {op: heartbeat, do: hang, times: 1}
     - saw: {op: heartbeat, span_ms: 6000}

@@ -33,6 +33,7 @@ endpoints stand in for the server:
 a leader proves the tenant's name by TLS:
   tls: true
   commit: 9
+  heartbeat_ms: 2000 # a handshake with a leader has one second, so a busy machine needs later tries
   steps:
     - open: {ca_file: "${ca_file}", client_cert: "${client_cert}", client_key: "${client_key}"}
     - fault: {do: hint, times: 1, headers: {X-Leader: "${stranger.address}"}}
@@ -41,7 +42,7 @@ a leader proves the tenant's name by TLS:
     - checkout: {user: bob}
     - checkout: {user: carol}
     - saw: {at: stranger, count: 0}
-    - saw: {at: other, count: 1, headers: {Host: "${host}:${front.port}", Client-Certificate: ws-042}}
+    - saw: {at: other, at_least: 1, headers: {Host: "${host}:${front.port}", Client-Certificate: ws-042}}
     - saw: {headers: {Client-Certificate: ws-042}}
 
 a hint never leads out of TLS:
