@@ -19,6 +19,7 @@ type replacement struct {
 // replacementOf returns what replaces a grant. The application runs as that product by then, and can't wait.
 func replacementOf(asks *asked, g *grant) replacement {
 	r := replacement{asks: *asks}
+	r.asks.OnRetry = nil
 	if len(asks.Fallbacks) > 0 {
 		r.asks.ProductID, r.asks.Fallbacks = g.ProductID, nil
 	}

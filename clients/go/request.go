@@ -59,6 +59,8 @@ type call struct {
 	before *UnfinishedError
 	// tried is called after each attempt; nil: nothing is.
 	tried func(answered bool)
+	// retries is told of a failure before the pause that follows it; nil: nothing is.
+	retries func(error)
 }
 
 // moment says how recent the state that a read returns must be.
@@ -145,6 +147,9 @@ func (c *Client) do(ctx context.Context, call call, reply checked) (answer, erro
 		left := timeLeft(ctx)
 		if next.after >= left && next.after > 0 {
 			return answer{}, unfinished.orRefusal(next)
+		}
+		if call.retries != nil {
+			call.retries(err)
 		}
 		if wait := next.after + min(jitter(pause), left/2); !sleep(ctx, wait) {
 			return answer{}, unfinished.endedBy(context.Cause(ctx))

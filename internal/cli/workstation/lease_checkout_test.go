@@ -195,7 +195,7 @@ func TestRunOutlastsARateLimit(t *testing.T) {
 	for _, c := range []struct {
 		seconds, refusals, asked, code int
 		told                           string
-	}{{61, 1, 2, 0, told}, {61, 3, 4, 0, told}, {61, 9, 5, cmdutil.ExitNoSeat, told}, {62, 1, 1, cmdutil.ExitNoSeat, ""}} {
+	}{{7, 2, 3, 0, strings.Replace(told, "1m1s", "7s", 1)}, {61, 1, 2, 0, told}, {61, 3, 4, 0, told}, {61, 9, 5, cmdutil.ExitNoSeat, told}, {62, 1, 1, cmdutil.ExitNoSeat, ""}} {
 		synctest.Test(t, func(t *testing.T) {
 			replies := append(slices.Repeat([]string{`429 {"code":"rate_limited","retryable":true,"detail":"too many"}`}, c.refusals), granted(1))
 			s, keys := clitest.NewScripted(clitest.Script{clitest.Checkouts: replies}), map[string]int{}
