@@ -298,7 +298,7 @@ linters:
             - github.com/cloudlicenses/cloudlicenses/clients/go$
             - github.com/cloudlicenses/cloudlicenses/internal/agent$
             - github.com/cloudlicenses/cloudlicenses/internal/cli/cmdutil$
-            - github.com/cloudlicenses/cloudlicenses/internal/cli/workstation$
+            - github.com/cloudlicenses/cloudlicenses/internal/cli/workstation
             - github.com/cloudlicenses/cloudlicenses/internal/core$
             - github.com/cloudlicenses/cloudlicenses/internal/files
             - github.com/cloudlicenses/cloudlicenses/internal/security/pki$

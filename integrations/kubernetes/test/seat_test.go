@@ -236,7 +236,7 @@ func TestWrappedCommand(t *testing.T) {
 
 	w.patch(w.newKey(), `{"metadata":{"annotations":{"cloudlicenses.com/rotate":"1"}}}`)
 	w.awaitEvent(first.pod, "Warning KeyRotated")
-	require.ErrorContains(t, first.holder.terminate(), "exit status 143")
+	require.ErrorContains(t, first.holder.terminate(), "signal: terminated")
 	require.ErrorContains(t, second.holder.wait(), "exit status 3")
 	require.Contains(t, second.holder.output(), "under lease-")
 	require.Empty(t, w.leases())
