@@ -202,6 +202,7 @@ func (l *Lease) beat(ctx context.Context, cancel context.CancelFunc, stopped cha
 		close(stopped)
 	}()
 
+	var failure error // of the last try that had time
 	for wait := l.untilFirstBeat(); ; {
 		select {
 		case <-ctx.Done():
@@ -221,11 +222,15 @@ func (l *Lease) beat(ctx context.Context, cancel context.CancelFunc, stopped cha
 			return
 		}
 		l.noteFailure(err)
-		switch left := l.left(); {
+		left := l.left()
+		if left > 0 {
+			failure = err
+		}
+		switch {
 		case err == nil:
 			wait = l.client.gather.untilBeat(spread(l.HeartbeatInterval), l.HeartbeatInterval)
 		case left <= 0:
-			l.lose(fmt.Errorf("%w: %w", ErrLeaseLapsed, cmp.Or(l.Refusal(), err))) // the last try may have had no time
+			l.lose(fmt.Errorf("%w: %w", ErrLeaseLapsed, cmp.Or(l.Refusal(), failure, err)))
 			return
 		case refusesLogin(err): // each try may count against the user's account
 			wait = min(spread(l.HeartbeatInterval), left)

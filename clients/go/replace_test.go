@@ -283,6 +283,17 @@ func replacementBody(request CheckoutRequest, granted string) string {
 	return string(again.next("lease-1").call("").body)
 }
 
+func TestALapseNamesTheRateLimit(t *testing.T) {
+	onStage(t, "", func(t *testing.T, s *stage) {
+		lease := s.lease(annsCAD)
+		s.script(refused(410, ErrLeaseExpired), refused(429, ErrRateLimited).with("Retry-After", "3600"))
+		lease.KeepAlive(t.Context())
+		<-lease.Lost()
+		wantError(t, lease.Err(), ErrLeaseLapsed)
+		wantError(t, lease.Err(), ErrRateLimited)
+	})
+}
+
 func TestAPaidReplacement(t *testing.T) {
 	expired, declined := refused(410, ErrLeaseExpired), refused(409, ErrOverageDeclined)
 	start := func(t *testing.T, s *stage, cues ...cue) *Lease {
