@@ -88,13 +88,9 @@ func NewRunCommand() *cobra.Command {
 			if behind == 0 && !returnAtExit && program.HasFront() {
 				return program.Repeat(program.InFront())
 			}
-			ctx, p, err := program.Open(cmd.Context(), args, behind)
-			if err != nil {
-				return err
-			}
 			flags.timeout = w.timeout
-			r := &licensedRun{flags: &flags, program: p, stderr: p, onLost: onLost}
-			return program.Repeat(p.Close(r.run(ctx, &w, args)))
+			r := &licensedRun{flags: &flags, stderr: cmd.ErrOrStderr(), onLost: onLost}
+			return program.Repeat(r.run(cmd.Context(), &w, args, behind))
 		},
 	}
 	cmd.Flags().SetInterspersed(false)
@@ -130,7 +126,7 @@ type licensedRun struct {
 }
 
 // run runs the program under a lease, and returns how it has ended.
-func (r *licensedRun) run(ctx context.Context, w *workstation, args []string) (err error) {
+func (r *licensedRun) run(ctx context.Context, w *workstation, args []string, behind int) (err error) {
 	if r.client, err = w.connect(io.Discard); err != nil { // the borrower warns
 		return err
 	}
@@ -143,6 +139,12 @@ func (r *licensedRun) run(ctx context.Context, w *workstation, args []string) (e
 		return err
 	}
 	defer borrower.Close()
+	ctx, p, err := program.Open(ctx, args, behind) // only now, since reading the settings may block
+	if err != nil {
+		return err
+	}
+	defer func() { err = p.Close(err) }()
+	r.program, r.stderr = p, p
 	lease := borrowedFor(borrower, &r.flags.request, r.stderr)
 	if lease == nil {
 		if lease, err = r.checkOut(ctx); err != nil {

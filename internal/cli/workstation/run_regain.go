@@ -27,7 +27,7 @@ func (r *licensedRun) regain(ctx context.Context, lost *licenseclient.Lease) <-c
 			lease, err = g.replace(ctx)
 		}
 		for pause := firstPause; ; pause = min(2*pause, lastPause) {
-			if exitCodeOf(err) == cmdutil.ExitNoSeat {
+			if exitCodeOf(err) == cmdutil.ExitNoSeat && rateLimitIn(err) == nil { // a rate limit doesn't say whether the lease was returned
 				g.tell(err, false)
 				lease, err = g.queue(ctx)
 			}
@@ -105,7 +105,9 @@ func (g *regaining) queue(ctx context.Context) (*licenseclient.Lease, error) {
 }
 
 func (g *regaining) pauseAfter(err error, usual time.Duration) time.Duration {
-	switch {
+	switch limit := rateLimitIn(err); {
+	case limit != nil:
+		return max(usual, limit.RetryAfter)
 	case exitCodeOf(err) != cmdutil.ExitNoServer, statusInBetween(err) == http.StatusForbidden:
 		return refusedPause
 	case g.lapsed:

@@ -127,6 +127,32 @@ func TestRunResumesItsLeaseAfterAnOutage(t *testing.T) {
 	}
 }
 
+// TestRunReplacesItsLeaseAfterARateLimit: a place in the queue would bring back a seat that somebody has returned.
+func TestRunReplacesItsLeaseAfterARateLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := clitest.NewScripted(clitest.Script{
+			clitest.Checkouts: {granted(1), `410 {"code":"lease_released"}`}, clitest.Heartbeats: {`410 {"code":"lease_expired"}`}, clitest.Returns: {clitest.Receipt},
+		})
+		r, lease := runOfCAM(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if since := time.Since(s.Began); since > time.Minute && since < time.Hour && r.Method+" "+r.URL.Path == clitest.Checkouts {
+				require.Regexp(t, "^replaces:lease-1:", r.Header.Get("Idempotency-Key"))
+				w.Header().Set("Content-Type", "application/problem+json")
+				w.Header().Set("Retry-After", "60")
+				w.WriteHeader(http.StatusTooManyRequests)
+				_, _ = io.WriteString(w, `{"code":"rate_limited","retryable":true}`)
+				return
+			}
+			s.ServeHTTP(w, r)
+		}), io.Discard)
+		r.onLost, r.program = lostWarn, pretended{2 * time.Hour, nil}
+		keep, stop := context.WithCancel(t.Context())
+		defer stop()
+		lease.KeepAlive(keep)
+		require.NoError(t, r.see(keep, stop, lease))
+		require.Regexp(t, "^replaces:lease-1:", s.Header(clitest.Checkouts, "Idempotency-Key"))
+	})
+}
+
 // TestRunTellsOfAReturnThatWaits: if the server is away when the program ends, the user is told.
 func TestRunTellsOfAReturnThatWaits(t *testing.T) {
 	const waits, fails = `cloudlicenses: lease-1 can't be returned yet, trying for 10s more: .*\n`, `cloudlicenses: lease-1 was not returned \(it will expire\): .*\n`

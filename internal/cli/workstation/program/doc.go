@@ -14,7 +14,7 @@
 // The program stays in run's process group, where the terminal, shells and schedulers look for it. So it gets some of
 // run's signals by itself, and the kernel doesn't say whether a signal went to one process or to its group. A witness
 // tells: a small process beside the program, which gets what the program gets. Only a signal that the witness has not
-// seen is passed on (ledger).
+// seen is passed on (ledger). Without a witness, all are but those of a terminal.
 //
 // Package os/signal can't do this: it merges real-time signals, never delivers SIGRTMIN and SIGPROF, and can't tell
 // the SIGPIPE, SIGCHLD and SIGURG that a process causes itself from those that it is sent. The handler is therefore

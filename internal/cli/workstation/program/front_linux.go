@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -22,10 +23,10 @@ func HasFront() bool {
 
 // report is what the process behind tells the one in front. That one sends it the info of each signal.
 type report struct {
-	Kind    reportKind
-	Status  syscall.WaitStatus // of reportEnd
-	Signal  int32              // of reportStop
-	Program int32              // of reportStop
+	Kind   reportKind
+	Status syscall.WaitStatus // of reportEnd
+	Signal int32              // of reportStop
+	Whole  bool               // of reportStop: the process behind is to stop too
 }
 
 type reportKind int32
@@ -61,16 +62,22 @@ func InFront() error {
 				continue
 			}
 			send(socket, s)
-			if s.Number != 0 && (stopping | setOf(unix.SIGCONT)).has(s.signal()) {
+			switch {
+			case s.Number == 0:
+			case (stopping | setOf(unix.SIGCONT)).has(s.signal()):
 				_ = unix.Kill(behind, unix.SIGCONT) // it may have been stopped with the group
+			case setOf(unix.SIGHUP, unix.SIGINT, unix.SIGTERM).has(s.signal()):
+				_ = unix.Kill(behind, s.signal()) // that ends it before Open, and is ignored afterwards
 			}
 		case r := <-reports:
 			switch r.Kind {
 			case reportMark:
 				caught.mark()
 			case reportStop:
-				_ = unix.Kill(behind, unix.SIGSTOP) // a job that is stopped sends no heartbeats
-				suspend(syscall.Signal(r.Signal), int(r.Program))
+				if r.Whole {
+					_ = unix.Kill(behind, unix.SIGSTOP) // a job that is stopped sends no heartbeats
+				}
+				raise(syscall.Signal(r.Signal))
 				_ = unix.Kill(behind, unix.SIGCONT)
 			case reportEnd:
 				return endOf(r.Status)
@@ -91,7 +98,11 @@ func startBehind(caught *catcher) (socket *os.File, pid int, err error) {
 	if _, err := unix.FcntlInt(uintptr(other), unix.F_SETFD, 0); err != nil {
 		return nil, 0, err
 	}
-	args := slices.Insert(slices.Clone(os.Args), 1, fmt.Sprintf("--%s=%d", BehindFlag, other))
+	at := 2 // after the command's name, by which people look for it
+	if strings.HasPrefix(os.Args[1], "-") {
+		at = 1
+	}
+	args := slices.Insert(slices.Clone(os.Args), at, fmt.Sprintf("--%s=%d", BehindFlag, other))
 	// If this process is killed while the job is stopped, the other must go on.
 	pid, err = caught.spawn(thisProgram, args, os.Environ(), &syscall.SysProcAttr{Pdeathsig: unix.SIGCONT})
 	return socket, pid, err

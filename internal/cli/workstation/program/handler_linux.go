@@ -27,7 +27,6 @@ type info struct {
 // Values of info.Code. Positive ones are the kernel's.
 const (
 	bySigqueue = -1
-	byTgkill   = -6
 	byKernel   = 0x80 // as for a terminal
 )
 
@@ -35,9 +34,21 @@ func (i info) signal() syscall.Signal { return syscall.Signal(i.Number) }
 
 func (i info) sentBy(pid int) bool { return i.Code <= 0 && int(i.Sender) == pid }
 
-// homemade reports whether this process has caused a signal that it got: by its children, its runtime, a failed write or its waker.
+// homemade reports whether this process has caused a signal that it got: by its children, its runtime or a failed write.
 func (i info) homemade() bool {
-	return i.sentBy(os.Getpid()) || i.signal() == unix.SIGCHLD && i.Code > 0 || i.signal() == unix.SIGCONT && i.Code == byTgkill
+	return i.sentBy(os.Getpid()) || i.signal() == unix.SIGCHLD && i.Code > 0
+}
+
+// sendTo sends a signal on, with its value if it has one.
+func (i info) sendTo(pid int) error {
+	if i.Code != bySigqueue {
+		return unix.Kill(pid, i.signal())
+	}
+	whole := [4]info{i} // as long as a siginfo_t
+	if _, _, errno := unix.Syscall(unix.SYS_RT_SIGQUEUEINFO, uintptr(pid), uintptr(i.Number), uintptr(unsafe.Pointer(&whole))); errno != 0 {
+		return errno
+	}
+	return nil
 }
 
 // sigset is the kernel's set of signals.

@@ -94,12 +94,10 @@ func (e entry) until() time.Time {
 	return e.at
 }
 
-// next returns when to settle again, if anything is undecided.
-func (l *ledger) next() (at time.Time, open bool) {
-	for _, e := range slices.Concat(l.held, l.seen) {
-		if !open || e.until().Before(at) {
-			at, open = e.until(), true
-		}
-	}
-	return at, open
+// entries returns all that is undecided.
+func (l *ledger) entries() []entry { return slices.Concat(l.held, l.seen) }
+
+// firstDue returns when to settle again.
+func firstDue(entries []entry) time.Time {
+	return slices.MinFunc(entries, func(a, b entry) int { return a.until().Compare(b.until()) }).until()
 }

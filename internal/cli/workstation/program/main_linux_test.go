@@ -4,6 +4,7 @@ package program
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -26,10 +27,11 @@ import (
 // TestMain lets the test's binary be `run` without a license, or a program that tells of its signals.
 func TestMain(m *testing.M) {
 	args, behind := os.Args[1:], 0
-	if len(args) > 0 && strings.HasPrefix(args[0], "--"+BehindFlag) {
-		behind, _ = strconv.Atoi(strings.TrimPrefix(args[0], "--"+BehindFlag+"="))
-		args = args[1:]
+	if len(args) > 1 && strings.HasPrefix(args[1], "--"+BehindFlag) {
+		behind, _ = strconv.Atoi(strings.TrimPrefix(args[1], "--"+BehindFlag+"="))
+		args = slices.Concat(args[:1], args[2:])
 	}
+	witnessPath = cmp.Or(os.Getenv("WITNESS"), witnessPath)
 	var end error
 	switch {
 	case len(args) == 0 || strings.HasPrefix(args[0], "-"):
@@ -108,7 +110,7 @@ func startSession(t *testing.T, mode, script string, terminal bool) *session {
 	self, err := os.Executable()
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "run"), []byte(`echo "pid $$"; exec `+mode+` "$@"`), 0o600))
-	cmd := exec.Command("bash", "-c", strings.NewReplacer("run ", "$BASH "+dir+"/run ", "probe", "$SELF probe", "apart", "$SELF apart").Replace(script))
+	cmd := exec.Command("env", "--default-signal", "bash", "-c", strings.NewReplacer("run ", "$BASH "+dir+"/run ", "probe", "$SELF probe", "apart", "$SELF apart").Replace(script))
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "SELF="+self, "GORACE=atexit_sleep_ms=0")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: terminal}
 	ours, theirs := connection(t, terminal)
@@ -160,6 +162,12 @@ func (s *session) processes() (pids []int) {
 	}
 	slices.Sort(pids)
 	return pids
+}
+
+// file returns one of a process's files in /proc, or nothing if that has ended.
+func file(pid int, name string) string {
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/%s", pid, name))
+	return string(text)
 }
 
 // expect requires the next lines that begin with "= ", in any order.

@@ -20,13 +20,18 @@ type Program struct {
 	relay *relay
 }
 
-// Open prepares for the program whose command line ends that of this process. behind is the value of BehindFlag, or 0.
-// The context ends with the process in front. Call Open before opening files, and Close at the end.
+// Open prepares for a program, and takes over the signals: from then on, whatever waits must watch Interrupts. behind is
+// the value of BehindFlag, or 0. The context ends with the process in front. Call Close at the end.
 func Open(ctx context.Context, args []string, behind int) (context.Context, *Program, error) {
-	r, err := newRelay(len(args))
+	caught, err := catchAll()
 	if err != nil {
 		return nil, nil, err
 	}
+	r := &relay{
+		caught: caught, calls: make(chan func()), interrupts: make(chan os.Signal, 1),
+		runPID: os.Getpid(), timer: time.NewTimer(signalWindow), ended: make(chan struct{}),
+	}
+	r.timer.Stop()
 	if behind != 0 {
 		unix.CloseOnExec(behind)
 		if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
@@ -37,6 +42,7 @@ func Open(ctx context.Context, args []string, behind int) (context.Context, *Pro
 		r.front, r.runPID, r.frontEnded = socketAt(behind), os.Getppid(), func() { cancel(errors.New("stopped")) }
 		r.fromFront = records[info](r.front)
 	}
+	r.witness = startWitness(args)
 	go r.serve()
 	return ctx, &Program{args: args, relay: r}, nil
 }
@@ -54,20 +60,19 @@ func (p *Program) Interrupts() <-chan os.Signal { return p.relay.interrupts }
 func (p *Program) Start(variables []string) (err error) {
 	r, env := p.relay, environment(variables)
 	r.do(func() {
-		r.witness.rest() // the program has got none of these
-		r.ledger.seen = nil
 		if len(r.interrupts) > 0 {
 			err = cmdutil.StoppedError{Signal: <-r.interrupts}
 			return
 		}
 		err = launch(p.args, func(path string, args []string) (err error) {
+			r.witness.rest() // the program has got none of these
 			r.pid, err = r.caught.spawn(path, args, env, nil)
 			return err
 		})
-		if r.stoppedBy != 0 { // that is the program's business now
-			r.ledger.hold(info{Number: int32(r.stoppedBy)}, time.Now())
-			r.stoppedBy = 0
+		if r.stops.due() { // that is the program's business now
+			r.ledger.hold(info{Number: int32(r.stops.programBy)}, time.Now())
 		}
+		r.stops = stops{}
 		if len(r.ledger.held) > 0 {
 			r.askForMark()
 		}
@@ -79,7 +84,6 @@ func (p *Program) Start(variables []string) (err error) {
 func (p *Program) Wait() error {
 	<-p.relay.ended
 	if p.relay.front != nil {
-		p.relay.do(p.relay.witness.reap)
 		p.outlast()
 	}
 	return endOf(p.relay.status)
@@ -87,20 +91,13 @@ func (p *Program) Wait() error {
 
 // Stop asks the program to end or, if it has, what it left running.
 func (p *Program) Stop() {
-	r := p.relay
-	r.do(func() {
-		if !r.hasEnded() {
-			r.pass(info{Number: int32(unix.SIGTERM)})
-		} else if r.front != nil {
-			signalAll(leftBehind(), unix.SIGTERM)
-		}
-	})
+	p.relay.do(func() { p.relay.pass(info{Number: int32(unix.SIGTERM)}) })
 }
 
 // Close returns how `run` is to end: as given, unless an interrupt is left that no program has got, such as Ctrl-C
 // while the seat was being returned.
 func (p *Program) Close(end error) error {
-	p.relay.do(p.relay.witness.reap)
+	p.relay.do(p.relay.witness.dismiss)
 	swapAction(unix.SIGTTOU, &action{handler: ignore}) // as in Write, for the last message
 	select {
 	case s := <-p.relay.interrupts:

@@ -3,19 +3,17 @@
 package program
 
 import (
-	"fmt"
 	"os"
 	"syscall"
 	"time"
-	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
 
-// relay passes the signals of run to the program, and the program's stops to run. Its fields belong to the goroutine of serve.
+// relay passes the signals of run to the program, and then to what it has left running. Its fields belong to the goroutine of serve.
 type relay struct {
 	caught     *catcher
-	witness    *witness
+	witness    witness
 	calls      chan func()
 	interrupts chan os.Signal
 
@@ -24,14 +22,15 @@ type relay struct {
 	fromFront  <-chan info // nil too once that has ended: then this process's signals are those of run
 	frontEnded func()
 
-	ledger    ledger
-	timer     *time.Timer // for the ledger
+	ledger    ledger      // pairs those of run with those of the witness
+	own       ledger      // pairs those of the process behind with those of the one in front
+	timer     *time.Timer // for the ledgers
 	markAsked time.Time   // zero unless a mark is on its way
 	markAgain bool        // something has happened since
 
-	pid         int            // the program's; 0 before its start
-	stoppedBy   syscall.Signal // 0 unless the program has stopped, and run has not
-	interrupted bool           // the program has had a SIGINT
+	pid         int // the program's; 0 before its start
+	stops       stops
+	interrupted bool // the program has had a SIGINT
 
 	// These don't change once ended is closed.
 	ended      chan struct{}
@@ -43,23 +42,6 @@ type relay struct {
 // asksToEnd are the signals by which somebody ends a program. Others, such as SIGHUP, may only ask it to read its files again.
 var asksToEnd = setOf(unix.SIGTERM, unix.SIGINT, unix.SIGQUIT)
 
-func newRelay(programArgs int) (*relay, error) {
-	caught, err := catchAll()
-	if err != nil {
-		return nil, err
-	}
-	w, err := startWitness(programArgs)
-	if err != nil {
-		return nil, fmt.Errorf("watch the program's signals: %w", err)
-	}
-	r := &relay{
-		caught: caught, witness: w, calls: make(chan func()), interrupts: make(chan os.Signal, 1),
-		runPID: os.Getpid(), timer: time.NewTimer(signalWindow), ended: make(chan struct{}),
-	}
-	r.timer.Stop()
-	return r, nil
-}
-
 // serve lasts as long as the process.
 func (r *relay) serve() {
 	for {
@@ -68,13 +50,14 @@ func (r *relay) serve() {
 			call()
 		case s := <-r.caught.signals:
 			r.reap()
-			if r.fromFront == nil && !s.homemade() {
-				r.receive(s)
-			}
+			r.receiveOwn(s)
 		case s, open := <-r.fromFront:
 			if !open {
 				r.fromFront = nil
 				r.frontEnded()
+			}
+			if s.Number != 0 {
+				r.own.see(s, time.Now(), false)
 			}
 			r.receive(s) // the end of the socket is the last mark
 		case s, open := <-r.witness.seen:
@@ -104,25 +87,44 @@ func (r *relay) hasEnded() bool {
 	}
 }
 
+// receiveOwn takes a signal of this process, or a mark. One for the process behind counts as one of run unless that in
+// front has got it too, as it has those of job control and of a terminal.
+func (r *relay) receiveOwn(s info) {
+	switch {
+	case s.homemade(), s.sentBy(r.runPID):
+	case r.fromFront == nil:
+		r.receive(s)
+	case s.Code <= 0 && !(stopping | setOf(unix.SIGCONT)).has(s.signal()):
+		r.own.hold(s, time.Now())
+		r.askForMark()
+	}
+}
+
 // receive takes a signal of run, or a mark.
 func (r *relay) receive(s info) {
-	switch number := s.signal(); {
+	number := s.signal()
+	if number == unix.SIGCONT {
+		r.stops.forget()
+	}
+	switch {
 	case number == 0:
 		r.settle()
-	case r.hasEnded():
-		if number == unix.SIGINT && s.Code == byKernel && !r.interrupted && !r.caught.ignored.has(number) {
+	case r.hasEnded() && number == unix.SIGINT && s.Code == byKernel:
+		if !r.interrupted && !r.caught.ignored.has(number) {
 			r.interrupt(number)
 		}
 	case r.pid != 0, r.caught.blocked.has(number):
+		if session, _ := unix.Getsid(0); r.witness.seen == nil && fromTerminal(s, session == r.runPID) {
+			r.see(s)
+		}
 		r.note(s)
 		r.ledger.hold(s, time.Now())
 		r.askForMark()
 	// Without a program yet, run does what a program without handlers would.
-	case number == unix.SIGCONT:
-		r.stoppedBy = 0
 	case (harmless | r.caught.ignored).has(number):
 	case stopping.has(number):
-		r.stoppedBy = number
+		r.stops.programBy = number
+		r.stops.ask(true)
 		r.askForMark()
 	default:
 		r.interrupt(number)
@@ -138,7 +140,7 @@ func (r *relay) interrupt(s os.Signal) {
 
 // see takes a signal of the witness.
 func (r *relay) see(s info) {
-	if s.Number == 0 || s.sentBy(os.Getpid()) || r.pid == 0 {
+	if s.Number == 0 || r.pid == 0 {
 		return
 	}
 	r.note(s)
@@ -147,6 +149,9 @@ func (r *relay) see(s info) {
 }
 
 func (r *relay) note(s info) {
+	if r.hasEnded() {
+		return
+	}
 	r.interrupted = r.interrupted || s.signal() == unix.SIGINT
 	r.askedToEnd = r.askedToEnd || asksToEnd.has(s.signal()) && s.Code != byKernel
 }
@@ -170,33 +175,39 @@ func (r *relay) askForMark() {
 	}
 }
 
-// settle passes on the signals that are decided, and then stops run if the program has stopped.
+// settle passes on the signals that are decided, and then stops run if that is due.
 func (r *relay) settle() {
-	if r.markAsked.IsZero() || r.hasEnded() {
+	if r.markAsked.IsZero() {
 		return
 	}
+	for _, e := range r.own.settle(r.markAsked) {
+		if !e.paired {
+			r.receive(e.info)
+		}
+	}
+	waiting := r.own.entries()
 	if r.pid != 0 {
 		r.decide(r.markAsked)
-		if at, open := r.ledger.next(); open {
-			r.timer.Reset(time.Until(at))
-		}
 		r.reap() // it may just have been continued
+		waiting = append(waiting, r.ledger.entries()...)
+	}
+	if len(waiting) > 0 {
+		r.timer.Reset(time.Until(firstDue(waiting)))
 	}
 	r.markAsked = time.Time{}
-	switch {
-	case r.hasEnded():
-	case r.markAgain:
+	if r.markAgain {
 		r.askForMark()
-	case r.stoppedBy != 0 && (r.pid == 0 || len(r.ledger.held) == 0):
+	} else if r.stops.due() && !r.hasEnded() && (r.pid == 0 || len(r.ledger.held) == 0) {
 		r.stopLikeProgram()
 	}
 }
 
 func (r *relay) decide(asOf time.Time) {
-	for _, s := range r.witness.rest() {
-		r.see(s)
-	}
+	r.hearWitness()
 	for _, e := range r.ledger.settle(asOf) {
+		if stopping.has(e.signal()) {
+			r.stops.ask(e.paired)
+		}
 		if !e.paired {
 			r.pass(e.info)
 		} else if group := r.groupApart(); group != 0 && r.leadsGroup() {
@@ -207,22 +218,27 @@ func (r *relay) decide(asOf time.Time) {
 	}
 }
 
-// pass sends a signal to the program.
+func (r *relay) hearWitness() {
+	for _, s := range r.witness.rest() {
+		r.see(s)
+	}
+}
+
+// pass sends a signal to the program or, if that has ended, one that ends processes to what it has left running.
 func (r *relay) pass(s info) {
-	if asksToEnd.has(s.signal()) {
-		r.askedToEnd, r.passedEnd = true, s.signal()
+	if !r.hasEnded() {
+		if asksToEnd.has(s.signal()) {
+			r.askedToEnd, r.passedEnd = true, s.signal()
+		}
+		_ = s.sendTo(r.pid)
+	} else if r.front != nil && !(harmless | stopping).has(s.signal()) {
+		signalAll(leftBehind(), s.signal())
 	}
-	if s.Code != bySigqueue {
-		_ = unix.Kill(r.pid, s.signal())
-		return
-	}
-	whole := [4]info{s} // as long as a siginfo_t
-	_, _, _ = unix.Syscall(unix.SYS_RT_SIGQUEUEINFO, uintptr(r.pid), uintptr(s.Number), uintptr(unsafe.Pointer(&whole)))
 }
 
 // groupApart returns the program's process group if it has left that of run, and else 0.
 func (r *relay) groupApart() int {
-	if group, err := unix.Getpgid(r.pid); err == nil && group != unix.Getpgrp() {
+	if group, err := unix.Getpgid(r.pid); err == nil && group != unix.Getpgrp() && !r.hasEnded() {
 		return group
 	}
 	return 0
@@ -231,30 +247,6 @@ func (r *relay) groupApart() int {
 // leadsGroup reports whether run leads its process group, as in a shell with job control. In its place, a program that
 // asks for a group of its own would have stayed, and would still get the group's signals and have its terminal.
 func (r *relay) leadsGroup() bool { return unix.Getpgrp() == r.runPID }
-
-func (r *relay) stopLikeProgram() {
-	by := r.stoppedBy
-	r.stoppedBy = 0
-	wantsTerminal := by == unix.SIGTTIN || by == unix.SIGTTOU
-	if group := r.groupApart(); wantsTerminal && group != 0 && r.leadsGroup() && giveTerminal(group) {
-		_ = unix.Kill(-group, unix.SIGCONT)
-	} else if r.front != nil {
-		send(r.front, report{Kind: reportStop, Signal: int32(by), Program: int32(r.pid)})
-	} else {
-		suspend(by, r.pid)
-	}
-}
-
-// giveTerminal brings a group to the foreground, if that of run is there.
-func giveTerminal(group int) bool {
-	terminal, err := unix.Open("/dev/tty", unix.O_RDWR|unix.O_CLOEXEC, 0)
-	if err != nil {
-		return false
-	}
-	defer func() { _ = unix.Close(terminal) }()
-	foreground, err := unix.IoctlGetUint32(terminal, unix.TIOCGPGRP)
-	return err == nil && int(foreground) == unix.Getpgrp() && unix.IoctlSetPointerInt(terminal, unix.TIOCSPGRP, group) == nil
-}
 
 // reap learns what has become of this process's children, among them orphans, until the program has ended.
 func (r *relay) reap() {
@@ -271,21 +263,14 @@ func (r *relay) reap() {
 			_ = unix.Kill(pid, unix.SIGCONT)
 		case pid != r.pid:
 		case over:
-			r.end(status)
+			r.hearWitness() // of a signal that has ended the program, which its leftovers have got too
+			r.witness.dismiss()
+			r.status = status
+			close(r.ended)
 		case status.Continued():
-			r.stoppedBy = 0
+			r.stops.programBy = 0
 		default:
-			r.stoppedBy = status.StopSignal()
-			r.askForMark()
+			r.programStopped(status.StopSignal())
 		}
 	}
-}
-
-func (r *relay) end(status syscall.WaitStatus) {
-	for _, s := range r.witness.rest() {
-		r.note(s)
-	}
-	r.witness.dismiss() // it is reaped later, since its end takes a moment
-	r.status = status
-	close(r.ended)
 }
