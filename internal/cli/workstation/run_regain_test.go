@@ -134,8 +134,7 @@ func TestRunReplacesItsLeaseAfterARateLimit(t *testing.T) {
 			clitest.Checkouts: {granted(1), `410 {"code":"lease_released"}`}, clitest.Heartbeats: {`410 {"code":"lease_expired"}`}, clitest.Returns: {clitest.Receipt},
 		})
 		r, lease := runOfCAM(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if since := time.Since(s.Began); since > time.Minute && since < time.Hour && r.Method+" "+r.URL.Path == clitest.Checkouts {
-				require.Regexp(t, "^replaces:lease-1:", r.Header.Get("Idempotency-Key"))
+			if time.Since(s.Began) < time.Hour && strings.HasPrefix(r.Header.Get("Idempotency-Key"), "replaces:") {
 				w.Header().Set("Content-Type", "application/problem+json")
 				w.Header().Set("Retry-After", "60")
 				w.WriteHeader(http.StatusTooManyRequests)
@@ -150,6 +149,7 @@ func TestRunReplacesItsLeaseAfterARateLimit(t *testing.T) {
 		lease.KeepAlive(keep)
 		require.NoError(t, r.see(keep, stop, lease))
 		require.Regexp(t, "^replaces:lease-1:", s.Header(clitest.Checkouts, "Idempotency-Key"))
+		require.NotContains(t, strings.Join(s.Changed(), ""), "wait_seconds")
 	})
 }
 
