@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"sort"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -17,105 +16,6 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/cluster/raftlog"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
-
-// placement is which nodes hold each group: as the cluster was formed, or as it was changed since.
-type placement struct {
-	ID     string            `json:"id"` // of this formation: its coordinator and time
-	Nodes  map[string]string `json:"nodes"`
-	Groups []placedGroup     `json:"groups"` // in order of id, the directory first
-	// Late is set by the node itself if it joined after the formation, or rejoined without its
-	// data folder, or has deleted a replica. It must not vote based on the formation's configuration.
-	Late bool `json:"late,omitempty"`
-	// Format is the newest that all founders knew, and so the one that the cluster began with.
-	Format uint8 `json:"format,omitempty"`
-
-	// Predecessor is the id of the cluster that this one was restored or recovered from.
-	Predecessor string `json:"predecessor,omitempty"`
-
-	// Revision and Folders are from the latest Placement.
-	Revision uint64            `json:"revision,omitempty"`
-	Folders  map[string]Folder `json:"folders,omitempty"`
-	// Dropping lists groups whose replicas this node is removing from its disk.
-	Dropping []GroupID `json:"dropping,omitempty"`
-	// Gossip has the gossip addresses of the other nodes: those in Join may all have been replaced.
-	Gossip map[string]string `json:"gossip,omitempty"`
-}
-
-type placedGroup struct {
-	ID    GroupID  `json:"id"`
-	Nodes []string `json:"nodes"`
-	// Founders are the first voters of an added group, while this node may found it.
-	Founders []string `json:"founders,omitempty"`
-}
-
-// isAt reports whether a node has a replica of the group, or is to have one. Every node has one of the directory.
-func (g *placedGroup) isAt(node string) bool { return g.ID == 0 || slices.Contains(g.Nodes, node) }
-
-func (p *placement) servers(id GroupID) []raft.Server {
-	for _, g := range p.Groups {
-		if g.ID != id {
-			continue
-		}
-		servers := make([]raft.Server, 0, len(g.Nodes))
-		for _, node := range g.Nodes {
-			servers = append(servers, raft.Server{Suffrage: raft.Voter, ID: raft.ServerID(node), Address: raft.ServerAddress(p.Nodes[node])})
-		}
-		return servers
-	}
-	return nil
-}
-
-// maxDirectoryVoters bounds the directory's voters; further nodes are learners.
-const maxDirectoryVoters = 5
-
-// place spreads groups over nodes. Consecutive groups start at consecutive nodes, which
-// distributes the replicas evenly.
-func place(formation string, nodes map[string]string, groups, replicas int) *placement {
-	ids := make([]string, 0, len(nodes))
-	for id := range nodes {
-		ids = append(ids, id)
-	}
-	sort.Strings(ids)
-	p := &placement{ID: formation, Nodes: nodes}
-	p.Groups = append(p.Groups, placedGroup{ID: 0, Nodes: ids[:min(len(ids), maxDirectoryVoters)]})
-	for g := range groups {
-		holders := make([]string, 0, replicas)
-		for r := range min(replicas, len(ids)) {
-			holders = append(holders, ids[(g+r)%len(ids)])
-		}
-		sort.Strings(holders)
-		p.Groups = append(p.Groups, placedGroup{ID: GroupID(g + 1), Nodes: holders})
-	}
-	return p
-}
-
-// Placement returns the nodes that hold each license group, or will; nil before the cluster is formed.
-func (n *Node) Placement() map[GroupID][]string {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.placed == nil {
-		return nil
-	}
-	groups := make(map[GroupID][]string, len(n.placed.Groups))
-	for _, g := range n.placed.Groups {
-		if g.ID != 0 {
-			groups[g.ID] = slices.Clone(g.Nodes)
-		}
-	}
-	return groups
-}
-
-func (n *Node) placementJSON() ([]byte, error) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.placed == nil || n.identity.Succeeds != "" {
-		return nil, nil
-	}
-	shown := *n.placed
-	shown.Late, shown.Dropping, shown.Gossip = false, nil, nil // its own business
-	shown.Groups = withoutFounders(shown.Groups, func(GroupID) bool { return true })
-	return json.Marshal(&shown)
-}
 
 // form brings this node into a cluster: with the placement on its disk, with that of an
 // existing cluster, or by forming a new cluster with the nodes it was told to expect. It
