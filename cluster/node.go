@@ -102,6 +102,7 @@ type Node struct {
 	rekeying   sync.Mutex          // one UseKeys at a time
 	telling    sync.Mutex          // one update of this node's metadata at a time
 	gossipAddr string
+	crowded    atomic.Bool // as it tells the others
 	clock      *clock
 	fit        *Fitness
 	space      Disk
