@@ -3,7 +3,7 @@
 the next start continues a lapsed lease, once:
   case: Next start
   steps:
-    - {app: first, open: {}}
+    - {app: first, open: {timeout_ms: 4000}}
     - &brief {fault: {op: checkout, do: tamper, times: 1, body: {issued_at: "2026-01-01T00:00:00Z", expires_at: "2026-01-01T00:00:02Z", heartbeat_seconds: 0.5}}}
     - &down {fault: {do: cut}}
     - {app: first, checkout: {user: alice}, as: a}

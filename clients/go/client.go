@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -25,6 +26,8 @@ type Client struct {
 	// first answer.
 	seen    atomic.Pointer[sighting]
 	notes   *leaseNotes
+	lost    lostLeases
+	swept   sync.Once // see endLeft
 	gather  gatherer
 	sleep   sleepWatch
 	packing packing
@@ -95,7 +98,7 @@ func New(options Options) (*Client, error) {
 	if c.root, err = newRoot(&options); err != nil {
 		return nil, err
 	}
-	c.machine = machineHeader()
+	c.machine, c.lost.notes = machineHeader(), c.notes
 	c.loans = newLoanFolder(options.LeaseDir, c.notes.dir, home.Hostname(), c.machine)
 	c.lines.send, c.lines.closeIdle = httpClient.Do, httpClient.CloseIdleConnections
 	c.routes.homes, c.routes.follow = homes, direct

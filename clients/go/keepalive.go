@@ -152,6 +152,8 @@ func (l *Lease) extend(ctx context.Context, body leaseBody) (err error) {
 // Resume sends a heartbeat for a lease that was lost with ErrLeaseLapsed. After an outage the server keeps every lease
 // for one more heartbeat interval, so it may still have this one, and would refuse a new checkout because of it. Resume
 // returns a Lease of the same seats that is not lost. If they are gone, its error is that of Client.Heartbeat.
+//
+// From its first call on, only this client's checkouts continue the lease's use, and not those of another process.
 func (l *Lease) Resume(ctx context.Context) (*Lease, error) {
 	if l.Borrowed {
 		return nil, fmt.Errorf("%w: a lease of a borrowed seat is not resumed: check out again", ErrNotBorrowed)
@@ -165,7 +167,9 @@ func (l *Lease) Resume(ctx context.Context) (*Lease, error) {
 	}
 	l.mu.Unlock()
 	resumed.again.settled(false)
-	if err := resumed.Heartbeat(ctx); err != nil {
+	lost := l.client.lost.reserve(resumed.ID)
+	err := resumed.Heartbeat(ctx)
+	if l.client.lost.settle(lost, err == nil); err != nil {
 		return nil, err
 	}
 	return resumed, nil
@@ -182,7 +186,7 @@ func (l *Lease) KeepAlive(ctx context.Context) {
 		return
 	}
 	if !l.Borrowed {
-		l.client.notes.add(l.id)
+		l.client.notes.add(l.id, l.again.kind())
 	}
 	ctx, l.stop = context.WithCancel(ctx)
 	l.stopped = make(chan struct{})
@@ -297,6 +301,10 @@ func (l *Lease) lose(cause error) {
 		return
 	}
 	l.cause = cause
+	lapsedOrRefused := errors.Is(cause, ErrLeaseLapsed) || refusedByServer(cause) && !errors.Is(cause, ErrLeaseReleased)
+	if lapsedOrRefused && l.stop != nil && !l.Borrowed {
+		l.client.lost.add(leaseNote{id: l.id, kind: l.again.kind()})
+	}
 	close(l.lostLocked())
 	l.forget()
 }
@@ -315,7 +323,8 @@ func (l *Lease) forget() {
 // ErrLeaseReleased. The context that the work ran under is often canceled by now; use
 // context.WithoutCancel to derive one that is not.
 //
-// While its goroutine panics, a deferred Return is ReturnCrashed, so that the restart is free.
+// While its goroutine panics, a deferred Return is ReturnCrashed, so that the restart is free. So is the Return of a lease
+// that has lapsed.
 func (l *Lease) Return(ctx context.Context) error { return l.giveBack(ctx, false) }
 
 // ReturnCrashed is Return for a lease whose program has crashed: if it is started again within ten
@@ -343,7 +352,7 @@ func (l *Lease) giveBack(ctx context.Context, crashed bool) error {
 		return err
 	}
 	if !l.Borrowed {
-		err := l.client.giveBack(ctx, l.CurrentID(), crashed)
+		err := l.client.giveBack(ctx, l.CurrentID(), crashed || errors.Is(l.Err(), ErrLeaseLapsed))
 		if gone(err) {
 			l.lose(err)
 		}

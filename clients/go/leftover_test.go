@@ -132,11 +132,18 @@ func TestCrashElsewhere(t *testing.T) {
 	}
 }
 
+func notedIDs(text string) (ids []string) {
+	for _, note := range noted(text) {
+		ids = append(ids, note.id)
+	}
+	return ids
+}
+
 // TestNotes reads what a process wrote about its leases.
 func TestNotes(t *testing.T) {
 	n := newLeaseNotes(&Options{APIKey: testKey, LeaseDir: t.TempDir()}, "http://a")
 	for _, id := range []string{"lease-1", "lease-2", "lease-3"} {
-		n.add(id)
+		n.add(id, "")
 	}
 	n.remove("lease-2")
 	n.remove("lease-4")
@@ -144,25 +151,25 @@ func TestNotes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if live := noted(string(text)); !slices.Equal(live, []string{"lease-1", "lease-3"}) {
+	if live := notedIDs(string(text)); !slices.Equal(live, []string{"lease-1", "lease-3"}) {
 		t.Errorf("%q: %v", text, live)
 	}
 	for i := range 10_000 { // it stays small
-		n.add(fmt.Sprint("lease-", 4+i))
+		n.add(fmt.Sprint("lease-", 4+i), "")
 		n.remove(fmt.Sprint("lease-", 4+i))
 	}
-	if text, err = os.ReadFile(n.path); err != nil || len(text) > longNotes || !slices.Equal(noted(string(text)), []string{"lease-1", "lease-3"}) {
-		t.Errorf("%d bytes, %v: %v", len(text), err, noted(string(text)))
+	if text, err = os.ReadFile(n.path); err != nil || len(text) > longNotes || !slices.Equal(notedIDs(string(text)), []string{"lease-1", "lease-3"}) {
+		t.Errorf("%d bytes, %v: %v", len(text), err, notedIDs(string(text)))
 	}
 	n.remove("lease-1")
-	if text, err = os.ReadFile(n.path); err != nil || !slices.Equal(noted(string(text)), []string{"lease-3"}) {
-		t.Errorf("%v: %v", err, noted(string(text)))
+	if text, err = os.ReadFile(n.path); err != nil || !slices.Equal(notedIDs(string(text)), []string{"lease-3"}) {
+		t.Errorf("%v: %v", err, notedIDs(string(text)))
 	}
 	n.remove("lease-3")
 	if _, err := os.Stat(n.path); !os.IsNotExist(err) {
 		t.Error("an empty file stays")
 	}
-	if live := noted("+e\n+a\n+d\n+x\n-x\n+c\n+b\n"); !slices.Equal(live, []string{"e", "a", "d", "c", "b"}) {
+	if live := notedIDs("+e\n+a\n+d\n+x\n-x\n+c\n+b\n"); !slices.Equal(live, []string{"e", "a", "d", "c", "b"}) {
 		t.Errorf("%v: the oldest comes first", live)
 	}
 }
@@ -208,7 +215,7 @@ func TestNoNotes(t *testing.T) {
 
 // The start of one ID may be all of another, whose program lives.
 func TestALineCutShortIsIgnored(t *testing.T) {
-	if ids := noted("+lease-11\n+lease-1"); len(ids) != 1 || ids[0] != "lease-11" {
+	if ids := notedIDs("+lease-11\n+lease-1"); len(ids) != 1 || ids[0] != "lease-11" {
 		t.Errorf("noted: %q", ids)
 	}
 }
@@ -216,13 +223,13 @@ func TestALineCutShortIsIgnored(t *testing.T) {
 func TestNotesOfOneLeaseAfterAnother(t *testing.T) {
 	onStage(t, "", func(t *testing.T, s *stage) {
 		s.notes.dir += "/leases"
-		s.notes.add("z")
+		s.notes.add("z", "")
 		wantPrivate(t, s.notes.dir)
 		s.notes.remove("z")
 		for _, id := range []string{"e", "d", "c", "b", "a", "e"} {
-			s.notes.add(id)
+			s.notes.add(id, "")
 		}
-		s.notes.add(strings.Repeat("x", longNotes)) // the file is written anew
+		s.notes.add(strings.Repeat("x", longNotes), "") // the file is written anew
 		s.notes.remove(strings.Repeat("x", longNotes))
 		wantEqual(t, s.noted(), "e d c b a")
 	})
@@ -274,7 +281,7 @@ func TestLeftLeasesThatTheServerRefusesToEnd(t *testing.T) {
 	onStage(t, "", func(t *testing.T, s *stage) {
 		for answer, done := range map[*cue]bool{new(refused(400, ErrMalformedRequest)): true, &unnamed: false} {
 			s.script(*answer)
-			wantEqual(t, s.endNoted(t.Context(), strings.NewReader("+lease-9\n")), done)
+			wantEqual(t, s.returnCrashed(t.Context(), []leaseNote{{id: "lease-9"}}), done)
 		}
 	})
 }

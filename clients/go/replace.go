@@ -11,6 +11,7 @@ import (
 // replacement is the checkout that takes the seats of an expired lease again.
 type replacement struct {
 	asks       asked
+	tag        string // of the checkout, unless it is that of asks
 	key        string // of the one that is undecided, or empty
 	buys       bool   // regaining was declined, and it may be charged
 	unanswered bool   // it may have been granted
@@ -21,17 +22,29 @@ func replacementOf(asks *asked, g *grant) replacement {
 	r := replacement{asks: *asks}
 	r.asks.OnRetry = nil
 	if len(asks.Fallbacks) > 0 {
-		r.asks.ProductID, r.asks.Fallbacks = g.ProductID, nil
+		r.tag, r.asks.ProductID, r.asks.Fallbacks = tagOf(&asks.CheckoutRequest), g.ProductID, nil
 	}
 	r.asks.Wait, r.asks.NoOverage = 0, asks.NoOverage || (asks.Wait > 0 && !asks.AllowOverage)
 	return r
 }
 
+// kind returns that of the checkout which the program has asked for.
+func (r *replacement) kind() string {
+	return kindOf(cmp.Or(r.tag, tagOf(&r.asks.CheckoutRequest)), r.asks.Count)
+}
+
+// replacementKey returns a new idempotency key that names a lease. ttl is 0 for a new start of its program.
+func replacementKey(id string, ttl time.Duration) string {
+	return fmt.Sprintf("%s%s:%d:%s", replacesPrefix, id, wholeSeconds(ttl), NewIdempotencyKey())
+}
+
+const replacesPrefix = "replaces:"
+
 // next returns the checkout for the lease with this id, under the key of its earlier attempts.
 func (r *replacement) next(id string) *operation {
 	if r.key == "" {
 		// The server refuses it if the lease was given back, and its token signs the key.
-		r.key = fmt.Sprintf("replaces:%s:%d:%s", id, wholeSeconds(cmp.Or(r.asks.TTL, defaultTTL)), NewIdempotencyKey())
+		r.key = replacementKey(id, cmp.Or(r.asks.TTL, defaultTTL))
 	}
 	asks := r.asks
 	asks.Regain = !r.buys
@@ -119,7 +132,7 @@ func (l *Lease) askAgain(ctx context.Context) (replayed bool, err error) {
 		return false, ended
 	}
 	if g.LeaseID != l.id {
-		l.client.notes.add(g.LeaseID)
+		l.client.notes.add(g.LeaseID, l.again.kind())
 		l.client.notes.remove(l.id)
 	}
 	l.id, l.token, l.expiresAt, l.time = g.LeaseID, g.Token, g.ExpiresAt, told

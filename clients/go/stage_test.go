@@ -210,7 +210,7 @@ func (s *stage) noted() string {
 	s.notes.mu.Lock()
 	defer s.notes.mu.Unlock()
 	text, _ := os.ReadFile(s.notes.path) // there may be none
-	return strings.Join(noted(string(text)), " ")
+	return strings.Join(notedIDs(string(text)), " ")
 }
 
 func (s *stage) elapsed() time.Duration { return time.Since(s.began) }
