@@ -68,20 +68,20 @@ def test_hints_that_would_expose_the_key_are_ignored(hint, followed):
 
 def test_a_long_lease_file_is_written_anew(tmp_path):
     file, other = LeaseFile(str(tmp_path), "p-"), LeaseFile(str(tmp_path), "p-")
-    file.add("first")
+    file.add("first", "a-1")
     for n in range(1000):
-        file.add(f"{n:0100}")
+        file.add(f"{n:0100}", "b-1")
         file.remove(f"{n:0100}")
-    file.add("last")
-    assert not list(other.leftovers())
+    file.add("last", "c-2")
+    assert not list(other.leftovers(other.listing()))
     file.close()
     [path] = tmp_path.iterdir()
     assert path.stat().st_size <= 64 << 10
     assert path.stat().st_mode & 0o777 == 0o600
     with path.open("a") as torn:
         torn.write("+lease-1")
-    [leftover] = other.leftovers()
-    assert leftover.leases() == ["first", "last"]
+    [leftover] = other.leftovers(other.listing())
+    assert leftover.leases() == {"first": "a-1", "last": "c-2"}
     leftover.close()
 
 
@@ -90,7 +90,7 @@ def test_only_old_files_of_others_are_cleared_away(tmp_path):
         (tmp_path / name).write_text("+lease-1\n")
         if name.startswith("old"):
             os.utime(tmp_path / name, (0, 0))
-    assert not list(LeaseFile(str(tmp_path), "p-").leftovers())
+    assert not list(LeaseFile(str(tmp_path), "p-").leftovers(tmp_path.iterdir()))
     assert sorted(os.listdir(tmp_path)) == ["new.leases", "old.txt"]
 
 

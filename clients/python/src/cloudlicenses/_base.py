@@ -16,6 +16,7 @@ from . import _borrowfile, _config, _fingerprint, _leasefile, _proxy, _settings,
 from ._borrowfile import BorrowFolder
 from ._errors import ClientClosedError, ConfigError
 from ._held import Checkout, Held
+from ._lostfiles import kind_of
 from ._proof import Proof, Trust, prove
 from ._root import Root, nonce
 from ._route import Base
@@ -162,12 +163,14 @@ class BaseClient:
     def _prepare(
         self, request: dict[str, Any], key: str | None, wait: float, no_borrowed: bool = False
     ) -> Checkout:
-        body = _wire.encode(self._body(request) | nonce(self._session.settings.root))
+        asked = self._body(request)
+        body = _wire.encode(asked | nonce(self._session.settings.root))
         wait = wait if wait == math.inf else seconds("wait", wait, zero=True)
         # As a header arrives; a batch would keep the space.
         key = header("idempotency_key", (key or "").strip()).decode()
         call = _wire.checkout_call(body, key or str(uuid.uuid4()))
-        return Checkout(call, bool(key), wait, no_borrowed)
+        kind = kind_of(asked["product_id"], asked.get("user", ""), asked.get("count") or 1)
+        return Checkout(call, bool(key), wait, no_borrowed, kind)
 
     @contextlib.contextmanager
     def _checking_out(

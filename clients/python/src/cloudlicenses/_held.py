@@ -28,6 +28,7 @@ class Held:
         self.skipped = checkout.skipped
         self.pid = os.getpid()
         self.request = checkout.call.body
+        self.kind = checkout.kind
         self.waited = checkout.wait_seconds > 0
         self.grant = grant  # replaced as a whole
         self.ids = [grant.id]  # all that it has had
@@ -74,6 +75,7 @@ class Checkout:
     own_key: bool  # the application chose it, and may ask again with it
     wait_seconds: float = 0
     no_borrowed: bool = False
+    kind: str = ""  # of the lost leases that it may continue
     skipped: str = ""  # why the product's borrowed seat does not serve it
     tell: Callable[[Ticket], object] = lambda _: None
     wait: Wait | None = None

@@ -8,13 +8,14 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import time
-from collections.abc import Coroutine
+from collections.abc import Coroutine, Iterable
 from typing import Any, TypeVar
 
 from . import _proxy, _wire
 from ._calls import Caller
 from ._clock import Alarm, Moment, between, ring
 from ._codes import (
+    InvalidFieldError,
     LeaseExpiredError,
     LeaseNotFoundError,
     LeaseReleasedError,
@@ -30,7 +31,8 @@ from ._errors import (
     TokenError,
 )
 from ._held import Checkout, Held, log
-from ._leasefile import LeaseFile, Leftover
+from ._leasefile import LeaseFile
+from ._lostfiles import LostFiles
 from ._queue import Wait
 from ._root import ServerTime, nonce
 from ._seatleases import SeatLeases
@@ -59,6 +61,9 @@ class Keeper:
         self._settings = settings
         self._caller = caller
         self._file = LeaseFile(settings.lease_dir, settings.lease_prefix)
+        self._lost = LostFiles(settings.lease_dir, settings.lease_prefix)
+        self._swept: set[str] = set()  # the leftovers that the server has answered for
+        self._lapsed: set[str] = set()  # while the server may still have them
         self._alarm = Alarm(self._wake)
         self._born = time.monotonic()
         self._leftovers: asyncio.Task[None] | None = None
@@ -133,7 +138,8 @@ class Keeper:
         if lease_id in self.held:
             await self.give_back(self.held[lease_id])
         else:
-            await self._caller.perform(_wire.return_call(lease_id), self._settings.timeout)
+            call = _wire.return_call(lease_id, crashed=lease_id in self._lapsed)
+            await self._caller.perform(call, self._settings.timeout)
 
     async def give_back(self, held: Held) -> None:
         await asyncio.shield(self._start_return(held))
@@ -152,7 +158,7 @@ class Keeper:
         self._pending.add(checkout)
         try:
             await self.recover()
-            answer = await self._ask(checkout)
+            answer = await (self._ask(checkout) if checkout.own_key else self._continue(checkout))
         finally:
             self._pending.discard(checkout)
         answer.value, server_time = await self._verify(checkout.call, answer.value, _REJECT_LIMIT)
@@ -177,6 +183,25 @@ class Keeper:
     async def _reject(self, grant: Grant) -> None:
         with contextlib.suppress(LicenseError):
             await self._caller.perform(_wire.return_call(grant.id, crashed=True), _REJECT_LIMIT)
+
+    async def _continue(self, checkout: Checkout) -> Answer[Grant]:
+        """Checks out as the new start of a lost lease, if there is one."""
+        async with self._lost.claim(checkout.kind, self._settings.timeout / 2) as lost:
+            if lost is None:
+                return await self._ask(checkout)
+            if lost.id not in self._swept:  # if the server still has it, it is in the way
+                with contextlib.suppress(LicenseError):
+                    end = _wire.return_call(lost.id, crashed=True)
+                    await self._caller.perform(end, _LEFTOVER_LIMIT)
+            call = checkout.call
+            ordinary, call.key = call.key, _wire.replacing_key(lost.id, 0)
+            try:
+                answer = await self._ask(checkout)
+            except (LeaseReleasedError, InvalidFieldError):  # a server or agent of 1.1.0
+                call.key, call.unknown = ordinary, False
+                answer = await self._ask(checkout)
+            lost.continued = True
+            return answer
 
     async def _ask(self, checkout: Checkout) -> Answer[Grant]:
         call, settings = checkout.call, self._settings
@@ -205,7 +230,7 @@ class Keeper:
         held.server_time = server_time
         held.extended_awake = self._alarm.awake_at(held.extended, began)
         self.held[grant.id] = held
-        self._file.add(grant.id)
+        self._file.add(grant.id, held.kind)
         # The age of a replayed grant is unknown.
         pause = 0 if answer.replayed else self._until_beat(held)
         held.beating = asyncio.ensure_future(self._beat(held, pause))
@@ -252,7 +277,7 @@ class Keeper:
                     why = f": {failure}" if failure else ""
                     lapse = LeaseLapsedError(f"no heartbeat came through in time{why}")
                     lapse.__cause__ = failure
-                    self._lose(held, lapse)
+                    self._lapse(held, lapse)
                     return
                 try:
                     pause = await self._extend(held, min(left, self._settings.timeout))
@@ -330,6 +355,8 @@ class Keeper:
             if isinstance(error, OverageDeclinedError) and self._may_buy(call):
                 self._replace(held, regain=False)
             else:
+                if not isinstance(error, LeaseReleasedError):
+                    self._lost.add(held.grant.id, held.kind)
                 self._lose(held, error)
             return 0
         if answer.value.ended is not None:
@@ -354,7 +381,7 @@ class Keeper:
         self._confirm(held, *held.renewal_asked)  # when its nonce was made
         held.ids.append(new)
         self.held[new] = held
-        self._file.add(new)
+        self._file.add(new, held.kind)
         if old != new:
             self._file.remove(old)
         return True
@@ -385,7 +412,8 @@ class Keeper:
         if held.renewal is None or await self._settle_renewal(held, held.renewal):
             # If no caller has got it, the next checkout is to continue its use.
             crashed = held.holders == 0 or held.crashed or program_has_crashed()
-            call = _wire.return_call(held.grant.id, crashed=crashed)
+            lapsed = isinstance(held.error, LeaseLapsedError)
+            call = _wire.return_call(held.grant.id, crashed=crashed or lapsed)
             try:
                 await self._caller.perform(call, self._settings.timeout)
             except GONE as error:
@@ -406,6 +434,13 @@ class Keeper:
             return False
         return answer.value.ended is None and await self._adopt(held, call, answer)
 
+    def _lapse(self, held: Held, error: LeaseLapsedError) -> None:
+        lease_id = held.grant.id
+        self._lost.add(lease_id, held.kind)
+        self._lapsed.add(lease_id)
+        asyncio.get_running_loop().call_later(held.grant.ttl + 60, self._lapsed.discard, lease_id)
+        self._lose(held, error)
+
     def _lose(self, held: Held, error: LicenseError) -> None:
         self._forget(held)
         held.lose(error)
@@ -423,14 +458,22 @@ class Keeper:
 
     async def _end_leftovers(self) -> None:
         deadline = time.monotonic() + _LEFTOVER_LIMIT
-        for leftover in self._file.leftovers():
+        paths = self._file.listing()
+        for leftover in self._file.leftovers(paths):
             with contextlib.closing(leftover), contextlib.suppress(LicenseError, OSError):
-                if await self._end_leftover(leftover, deadline):
+                leases = leftover.leases()
+                for lease_id, kind in leases.items():
+                    self._lost.add(lease_id, kind)
+                leftover.drop_kinds(leases)
+                if await self._end_leftover(leases, deadline):
+                    self._swept.update(leases)
                     leftover.discard()
+        # Another process may have swept one of those files meanwhile.
+        self._lost.learn(self._file.listing() if any(map(self._file.is_own, paths)) else paths)
 
-    async def _end_leftover(self, leftover: Leftover, deadline: float) -> bool:
+    async def _end_leftover(self, leases: Iterable[str], deadline: float) -> bool:
         """Returns the leases of a crashed process, and says whether they need no other try."""
-        calls = [_wire.return_call(lease_id, crashed=True) for lease_id in leftover.leases()]
+        calls = [_wire.return_call(lease_id, crashed=True) for lease_id in leases]
         for start in range(0, len(calls), _wire.MAX_BATCH):
             batch = _wire.batch_call(calls[start : start + _wire.MAX_BATCH])
             try:

@@ -1,8 +1,8 @@
 """The file of the leases that a process keeps alive.
 
 The process holds a lock on it, which the system frees however the process ends. So whoever starts
-next knows which leases were left. A line is ``+ID`` when a lease begins and ``-ID`` when it ends;
-the clients in other languages read and write the same files.
+next knows which leases were left. The lines are ``+ID`` and ``=KIND`` when a lease begins, and
+``-ID`` when it ends; the clients in other languages read and write the same files.
 
 Errors of the file system are ignored: without the file, those leases expire.
 """
@@ -17,7 +17,7 @@ import sys
 import threading
 import time
 import uuid
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
 from ._config import ApiKey
@@ -62,28 +62,28 @@ if sys.platform != "win32":
     )
 
 
-def _open_locked(path: str, mode: str) -> io.FileIO:
+def open_locked(path: str, mode: str) -> io.FileIO:
     with _opening:
         file = io.FileIO(path, mode, opener=lambda name, flags: os.open(name, flags, 0o600))
         _open_files.add(file)
     try:
         _lock(file)
     except OSError:
-        _close(file)
+        close_file(file)
         raise
     return file
 
 
-def _close(file: io.FileIO) -> None:
+def close_file(file: io.FileIO) -> None:
     with _opening, contextlib.suppress(OSError):
         _open_files.discard(file)
         file.close()
 
 
-def _discard(file: io.FileIO, path: str) -> None:
+def discard_file(file: io.FileIO, path: str) -> None:
     with contextlib.suppress(OSError):
         os.remove(path)
-    _close(file)
+    close_file(file)
     with contextlib.suppress(OSError):
         os.remove(path)  # Windows deletes no open file
 
@@ -106,47 +106,63 @@ def prefix_for(server: str, key: ApiKey, hostname: str) -> str:
     return hashlib.sha256(text.encode(errors="replace")).hexdigest()[:16] + "-"
 
 
+def _lines(leases: Mapping[str, str]) -> str:
+    return "".join(f"+{one}\n={kind}\n" if kind else f"+{one}\n" for one, kind in leases.items())
+
+
 class Leftover:
     """The file of a process that has ended, locked by this one."""
 
     def __init__(self, path: str) -> None:
         self._path = path
-        self._file = _open_locked(path, "r+")
+        self._file = open_locked(path, "r+")
 
-    def leases(self) -> list[str]:
-        """Returns the IDs of those that were live, oldest first."""
-        live: dict[str, None] = {}
+    def leases(self) -> dict[str, str]:
+        """Returns those that were live, oldest first: each ID with its kind, which may be empty."""
+        live: dict[str, str] = {}
+        before = ""
         # What follows the last line break may be the start of an ID, and so another lease's.
         for line in self._file.readall().decode(errors="replace").split("\n")[:-1]:
             if line.startswith("+"):
-                live[line[1:].strip()] = None
+                live[line[1:].strip()] = ""
+            elif line.startswith("=") and before.startswith("+"):
+                live[before[1:].strip()] = line[1:].strip()
             elif line.startswith("-"):
                 live.pop(line[1:].strip(), None)
-        return list(live)
+            before = line
+        return live
+
+    def drop_kinds(self, leases: Mapping[str, str]) -> None:
+        """If the file outlasts this sweep, the next must not offer continued leases again."""
+        if any(leases.values()):
+            with contextlib.suppress(OSError):
+                self._file.truncate(0)
+                self._file.seek(0)
+                self._file.write(_lines(dict.fromkeys(leases, "")).encode())
 
     def close(self) -> None:
-        _close(self._file)
+        close_file(self._file)
 
     def discard(self) -> None:
-        _discard(self._file, self._path)
+        discard_file(self._file, self._path)
 
 
 class LeaseFile:
     def __init__(self, folder: str | None, prefix: str) -> None:
         self._folder = folder
         self._prefix = prefix
-        self._live: dict[str, None] = {}
+        self._live: dict[str, str] = {}
         self._file: io.FileIO | None = None
         self._path = ""
         self._size = self._limit = 0
 
-    def add(self, lease_id: str) -> None:
+    def add(self, lease_id: str, kind: str) -> None:
         if self._folder is None or lease_id in self._live:
             return
         with contextlib.suppress(OSError):
             self._file = self._file or self._create(self._folder)
-            self._live[lease_id] = None
-            self._write(self._file, f"+{lease_id}\n")
+            self._live[lease_id] = kind
+            self._write(self._file, _lines({lease_id: kind}))
 
     def remove(self, lease_id: str) -> None:
         if self._file is None or lease_id not in self._live:
@@ -156,23 +172,29 @@ class LeaseFile:
             with contextlib.suppress(OSError):
                 self._write(self._file, f"-{lease_id}\n")
         else:
-            _discard(self._file, self._path)
+            discard_file(self._file, self._path)
             self._file = None
 
     def close(self) -> None:
         """Leaves the leases that are still noted to the next process."""
         if self._file is not None:
-            _close(self._file)
+            close_file(self._file)
         self._file = self._folder = None
 
-    def leftovers(self) -> Iterator[Leftover]:
-        """Yields the files that ended processes left about the same server, key and machine."""
+    def listing(self) -> list[Path]:
         try:
-            paths = sorted(Path(self._folder).iterdir()) if self._folder else []
+            return sorted(Path(self._folder).iterdir()) if self._folder else []
         except OSError:
-            return
+            return []
+
+    def is_own(self, path: Path) -> bool:
+        """Whether it is such a file about the same server, key and machine."""
+        return path.name.startswith(self._prefix) and path.suffix == _SUFFIX
+
+    def leftovers(self, paths: Iterable[Path]) -> Iterator[Leftover]:
+        """Yields the own files that ended processes have left."""
         for path in paths:
-            own = path.name.startswith(self._prefix)
+            own = self.is_own(path)
             try:
                 if path.suffix != _SUFFIX or not path.is_file():
                     continue
@@ -192,21 +214,21 @@ class LeaseFile:
         self._path = os.path.join(folder, self._prefix + name)
         self._size, self._limit = 0, _LONG
         if sys.platform == "win32":
-            return _open_locked(self._path, "x")
+            return open_locked(self._path, "x")
         # Under its real name, the file must be locked from the start.
         hidden = os.path.join(folder, f".new-{name}")
-        file = _open_locked(hidden, "x")
+        file = open_locked(hidden, "x")
         try:
             os.rename(hidden, self._path)
         except OSError:
-            _discard(file, hidden)
+            discard_file(file, hidden)
             raise
         return file
 
     def _write(self, file: io.FileIO, text: str) -> None:
         self._size += len(text)
         if self._size > self._limit:
-            text = "".join(f"+{lease_id}\n" for lease_id in self._live)
+            text = _lines(self._live)
             self._size, self._limit = len(text), max(_LONG, 2 * len(text))
             file.truncate(0)
             file.seek(0)

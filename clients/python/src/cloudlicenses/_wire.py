@@ -260,8 +260,13 @@ def renewal_call(request: bytes | None, old: Grant, more: Json, *, waited: bool)
         body["product_id"] = old.product_id
     if waited:
         body.setdefault("allow_overage", False)  # as it was while waiting
-    key = f"replaces:{old.id}:{body.get('ttl_seconds') or DEFAULT_TTL}:{uuid.uuid4()}"
+    key = replacing_key(old.id, body.get("ttl_seconds") or DEFAULT_TTL)
     return checkout_call(encode(body | more), key)
+
+
+def replacing_key(lease_id: str, ttl: int) -> str:
+    """With a TTL of 0, it stands for a new start of the program that had the lease."""
+    return f"replaces:{lease_id}:{ttl}:{uuid.uuid4()}"
 
 
 def borrow_call(body: bytes, key: str) -> Call[Loan]:
