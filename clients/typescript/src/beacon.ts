@@ -1,5 +1,6 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { closeSync, openSync, renameSync, rmSync } from 'node:fs';
+import { lstat, statfs } from 'node:fs/promises';
 import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
@@ -9,6 +10,8 @@ import { machineId, readLine } from './machine.js';
 /** The address of a Unix socket has 104 bytes on macOS and 108 on Linux, and a longer one is cut silently. */
 const LONGEST_ADDRESS = 100;
 const PROBE_MS = 500;
+/** Linux's numbers for ext4, XFS, Btrfs, ZFS, F2FS and overlays, which no other machine writes to. */
+const LOCAL_DISKS = new Set([0xef53, 0x58465342, 0x9123683e, 0x2fc12fc1, 0xf2f52010, 0x794c7630]);
 const WINDOWS = process.platform === 'win32';
 
 /**
@@ -55,7 +58,7 @@ export function removeBeacon(dir: string, name: string): void {
 export async function probe(dir: string, name: string): Promise<'alive' | 'dead' | 'unknown'> {
   const [itsKernel, pid] = name.split('-');
   // In a folder on the network, the socket of another machine refuses connections while it is alive.
-  if (itsKernel !== kernel()) return 'unknown';
+  if (itsKernel !== kernel()) return (await isOfEarlierBoot(dir, name).catch(() => false)) ? 'dead' : 'unknown';
   const code = await new Promise<string>((resolve) => {
     withAddress(dir, socketFile(name), (address) => {
       const socket = net.connect(address);
@@ -71,6 +74,11 @@ export async function probe(dir: string, name: string): Promise<'alive' | 'dead'
   if (code !== (WINDOWS ? 'ENOENT' : 'ECONNREFUSED')) return 'unknown';
   // Systems other than Linux also refuse when a stopped process has too many connections waiting.
   return process.platform === 'linux' || isGone(Number(pid)) ? 'dead' : 'unknown';
+}
+
+async function isOfEarlierBoot(dir: string, name: string): Promise<boolean> {
+  if (process.platform !== 'linux' || !LOCAL_DISKS.has((await statfs(dir)).type)) return false;
+  return (await lstat(path.join(dir, socketFile(name)))).mtimeMs < Date.now() - os.uptime() * 1000;
 }
 
 function isGone(pid: number): boolean {

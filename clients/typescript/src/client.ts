@@ -8,12 +8,15 @@ import { PublishedKeys } from './keys.js';
 import { Lease } from './lease.js';
 import { checkNames } from './names.js';
 import type { BorrowOptions, CallOptions, CheckoutOptions, ClientOptions, TrustOptions, VerifierOptions } from './options.js';
-import { Wait } from './queue.js';
+import { endOfWait, Wait } from './queue.js';
 import { SeatUsers } from './seatusers.js';
 import { checkTimeout, LONGEST_TIMER_MS, readSettings } from './settings.js';
 import { Limit } from './time.js';
 import { Verifier } from './verifier.js';
 import { borrowBody, borrowCall, borrowSeconds, checkoutCall, objects, productOf, returnCall, type Answer, type Grant, type Operation } from './wire.js';
+
+/** Sends a checkout, and keeps its lease. */
+type Ask = (call: Operation<Grant>, limit: Limit, skipped: string) => Promise<Lease>;
 
 /** Talks to one tenant's license server with one API key. Make one for the whole process. */
 export class LicenseClient implements AsyncDisposable {
@@ -61,10 +64,9 @@ export class LicenseClient implements AsyncDisposable {
     checkNames('checkout', given);
     for (const product of objects(given.with)) checkNames('product', product);
     const options = this.#withDefaults(given);
-    const call = this.#keeper.challenge(checkoutCall(options, this.#productId));
-    if ((options.waitMs ?? 0) !== 0) return this.#waitFor(call, options);
-    return this.#borrowedOr(options, async (limit, skipped) => {
-      await this.#recover(limit);
+    const asked = this.#keeper.challenge(checkoutCall(options, this.#productId));
+    if ((options.waitMs ?? 0) !== 0) return this.#waitFor(asked, options);
+    return this.#borrowedOr(asked, options, async (call, limit, skipped) => {
       const answer = await this.#keeper.gatherer.send(call, limit);
       const accepted = await this.#keeper.verify(call, answer.value);
       const holding = this.#known(answer) ?? new Holding(this.#keeper, call, answer, accepted);
@@ -129,7 +131,7 @@ export class LicenseClient implements AsyncDisposable {
       if (holding) return holding.giveBack(limit);
       // The token of a borrowed seat must not stay behind.
       const productId = BorrowFile.productOf(this.#keeper.settings, leaseId);
-      return productId ? this.#borrower.giveBack(productId, leaseId, limit) : this.#keeper.gatherer.send(returnCall(leaseId), limit);
+      return productId ? this.#borrower.giveBack(productId, leaseId, limit) : this.#keeper.gatherer.send(returnCall(leaseId, this.#keeper.lapsed.has(leaseId) || undefined), limit);
     });
   }
 
@@ -157,13 +159,13 @@ export class LicenseClient implements AsyncDisposable {
     return this.close();
   }
 
-  #waitFor(call: Operation<Grant>, options: CheckoutOptions): Promise<Lease> {
+  #waitFor(asked: Operation<Grant>, options: CheckoutOptions): Promise<Lease> {
     const { sender, settings } = this.#keeper;
-    const wait = new Wait(sender, call, options.waitMs ?? 0, settings.attemptTimeoutMs);
+    const endsAt = endOfWait(options.waitMs ?? 0);
     // A replacement takes no overage that the waiting one would have declined.
     const request = checkoutCall({ ...options, allowOverage: options.allowOverage ?? false }, this.#productId);
-    return this.#borrowedOr({ ...options, timeoutMs: LONGEST_TIMER_MS }, async (limit, skipped) => {
-      await this.#recover(limit);
+    return this.#borrowedOr(asked, { ...options, timeoutMs: LONGEST_TIMER_MS }, async (call, limit, skipped) => {
+      const wait = new Wait(sender, call, options.waitMs ?? 0, endsAt, settings.attemptTimeoutMs);
       this.#waits.add(limit);
       if (this.#closing) limit.cancel(closed());
       const answer = await wait.run(limit, options.onWait).finally(() => this.#waits.delete(limit));
@@ -186,7 +188,7 @@ export class LicenseClient implements AsyncDisposable {
   }
 
   /** Serves a checkout from the borrowed seat, or else has it `ask` the server. */
-  #borrowedOr(options: CheckoutOptions, ask: (limit: Limit, skipped: string) => Promise<Lease>): Promise<Lease> {
+  #borrowedOr(call: Operation<Grant>, options: CheckoutOptions, ask: Ask): Promise<Lease> {
     const productId = productOf(options.productId, this.#productId);
     return this.#call(options, async (limit) => {
       const taken = limit.ended || options.noBorrowed ? undefined : await this.#seatUsers.take(productId, options);
@@ -194,13 +196,19 @@ export class LicenseClient implements AsyncDisposable {
         if (typeof taken === 'object') await taken.giveBack(limit);
         throw closed();
       }
-      if (!taken) return ask(limit, '');
+      if (!taken) return this.#fromServer(call, options, limit, '', ask);
       if (typeof taken === 'object') return new Lease(taken, false, this.#keeper.settings.timeoutMs);
       const skipped = `the borrowed seat of ${productId} is not used: ${taken}`;
-      return ask(limit, skipped).catch((error: unknown) => {
+      return this.#fromServer(call, options, limit, skipped, ask).catch((error: unknown) => {
         throw error instanceof LicenseError ? remarked(error, skipped) : error;
       });
     });
+  }
+
+  async #fromServer(asked: Operation<Grant>, options: CheckoutOptions, limit: Limit, skipped: string, ask: Ask): Promise<Lease> {
+    await this.#recover(limit);
+    const send = (call: Operation<Grant>) => (this.#closing ? Promise.reject(closed()) : ask(call, limit, skipped));
+    return options.idempotencyKey?.trim() ? send(asked) : this.#keeper.continueLost(asked, limit, send);
   }
 
   /** Returns the seats that crashed processes have left, once. */

@@ -3,6 +3,7 @@ import { Deadline } from './deadline.js';
 import { describe, LeaseLapsedError, LicenseError, TokenError, UnfinishedError, type RefusalError } from './errors.js';
 import type { Keeper } from './keeper.js';
 import type { Held } from './lease.js';
+import { kindOf } from './lostfiles.js';
 import type { Accepted, ServerTime } from './root.js';
 import { FIRST_PAUSE_MS, isDefinite, proxyRefusal, retryAfterMs } from './sender.js';
 import { clock, jitter, Limit } from './time.js';
@@ -25,6 +26,8 @@ interface Renewal {
 /** The seats of one checkout, from their grant until they are returned or lost. Its times are by `clock`. */
 export class Holding implements Held {
   readonly borrowed = false;
+  /** That of the checkout as it was asked for. */
+  readonly kind: string;
   grant: Grant;
   refusal: LicenseError | undefined;
   /** Every ID that the lease has had. */
@@ -54,6 +57,7 @@ export class Holding implements Held {
   constructor(keeper: Keeper, request: Operation<Grant>, answer: Answer<Grant>, accepted: Accepted) {
     this.#keeper = keeper;
     this.#request = request;
+    this.kind = kindOf(request);
     this.#tenant = accepted.tenant;
     this.#deadline = new Deadline(keeper.settings);
     this.grant = accepted.grant;
@@ -84,7 +88,7 @@ export class Holding implements Held {
     if (now >= this.#deadline.lapsesAt) {
       const cause = this.#lastError;
       const why = cause ? `: ${describe(cause)}` : '';
-      this.#lose(new LeaseLapsedError(`no heartbeat came through before the lease expired${why}`, { cause }));
+      this.#lapse(new LeaseLapsedError(`no heartbeat came through before the lease expired${why}`, { cause }));
       return;
     }
     // Each login that a proxy refuses may count against the user's account, so all leases wait for an interval.
@@ -209,7 +213,10 @@ export class Holding implements Held {
       renewal.unknown = false;
       if (this.state !== 'held') return;
       if (error instanceof OverageDeclinedError && renewal.mayBuy) this.#replace(error, false);
-      else this.#lose(error);
+      else {
+        if (isRefusal(error) && !(error instanceof LeaseReleasedError)) this.#keeper.file.lost.add(this.grant.id, this.kind);
+        this.#lose(error);
+      }
       return;
     }
     // Two returns may have asked at once.
@@ -240,6 +247,16 @@ export class Holding implements Held {
     const cause = error instanceof UnfinishedError ? error.cause : error;
     this.#deadline.refused ||= refused;
     if (shown && cause instanceof LicenseError) this.refusal ??= cause;
+  }
+
+  #lapse(why: LeaseLapsedError): void {
+    const { file, lapsed } = this.#keeper;
+    const { id } = this.grant;
+    file.lost.add(id, this.kind);
+    this.crashed = true;
+    lapsed.add(id);
+    setTimeout(() => lapsed.delete(id), this.#ttlMs).unref();
+    this.#lose(why);
   }
 
   #lose(why: LicenseError): void {

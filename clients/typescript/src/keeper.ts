@@ -1,14 +1,16 @@
+import { InvalidFieldError, LeaseReleasedError } from './codes.js';
 import { SLEEP_GAP_MS } from './deadline.js';
 import { enlist, leave, program } from './exit.js';
 import { sendNow } from './farewell.js';
 import { Gatherer } from './gatherer.js';
 import type { Holding } from './holding.js';
-import { LeaseFile } from './leasefile.js';
+import { LeaseFile, RECOVERY_MS } from './leasefile.js';
+import { kindOf } from './lostfiles.js';
 import type { Accepted } from './root.js';
 import { Sender } from './sender.js';
 import type { Settings } from './settings.js';
 import { clock, Limit } from './time.js';
-import { batchCall, MAX_BATCH, returnCall, type Call, type Grant, type Operation } from './wire.js';
+import { batchCall, MAX_BATCH, replacingKey, returnCall, type Call, type Grant, type Operation } from './wire.js';
 
 /** How long the end of a scope, a client or the program waits for a server that is away. */
 export const FAREWELL_MS = 3000;
@@ -27,6 +29,8 @@ export class Keeper {
   readonly sender: Sender;
   readonly gatherer: Gatherer;
   readonly file: LeaseFile;
+  /** The IDs of lapsed leases, while the server may still have them. */
+  readonly lapsed = new Set<string>();
   /** `returnAll` is under way. */
   returning = false;
   readonly #holdings = new Set<Holding>();
@@ -55,6 +59,26 @@ export class Keeper {
     return this.settings.root?.challenge(call) ?? call;
   }
 
+  /** Has `ask` send a checkout as the new start of a lost lease, if there is one. */
+  async continueLost<T>(call: Operation<Grant>, limit: Limit, ask: (call: Operation<Grant>) => Promise<T>): Promise<T> {
+    const claim = await this.file.lost.claim(kindOf(call));
+    if (!claim) return ask(call);
+    let answer;
+    try {
+      // If the server still has that lease, it is in the way.
+      const giveBack = (own: Limit) => this.gatherer.send(returnCall(claim.id, true), own);
+      if (!this.file.swept.has(claim.id) && !limit.ended) await limit.wait(new Limit(Math.min(RECOVERY_MS, limit.leftMs / 2)).run(giveBack).catch(() => {}));
+      answer = await ask({ ...call, idempotencyKey: replacingKey(claim.id, 0) }).catch((error: unknown) => {
+        // A server or agent of 1.1.0 refuses such a key.
+        if (error instanceof LeaseReleasedError || error instanceof InvalidFieldError) return ask(call);
+        throw error;
+      });
+      return answer;
+    } finally {
+      await claim.release(answer !== undefined);
+    }
+  }
+
   /** With a root key, throws unless a grant answers the checkout. One that does not may still hold seats, so it is returned. */
   async verify(call: Operation<Grant>, grant: Grant, tenant?: string): Promise<Accepted> {
     const { root, fingerprint } = this.settings;
@@ -73,7 +97,7 @@ export class Keeper {
     if (this.#tickAt === Infinity) this.#lookedAt = clock.now();
     this.#holdings.add(holding);
     this.#byId.set(holding.grant.id, holding);
-    this.file.add(holding.grant.id);
+    this.file.add(holding.grant.id, holding.kind);
     if (before !== undefined && before !== holding.grant.id) this.file.remove(before);
     if (holding.state === 'held') enlist(this);
     this.schedule(holding.nextAt);

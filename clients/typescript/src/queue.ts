@@ -13,6 +13,12 @@ const EARLY_PAUSE_MS = 1000;
 /** A ticket that is not given up ends by itself. */
 const LEAVE_MS = 2000;
 
+/** Returns when a wait that begins now is over, by `clock`. */
+export function endOfWait(waitMs: number): number {
+  if (typeof waitMs !== 'number' || !(waitMs >= 0)) throw new ConfigError('waitMs must be a number of milliseconds, 0 or more');
+  return clock.now() + waitMs;
+}
+
 /** A checkout that waits in the server's queue (docs/reference/queue.md): it asks again and again under one idempotency key. */
 export class Wait {
   readonly progress: Progress;
@@ -26,13 +32,12 @@ export class Wait {
   #place: number | undefined;
   #failures = 0;
 
-  constructor(sender: Sender, call: Operation<Grant>, waitMs: number, attemptTimeoutMs: number) {
-    if (typeof waitMs !== 'number' || !(waitMs >= 0)) throw new ConfigError('waitMs must be a number of milliseconds, 0 or more');
+  constructor(sender: Sender, call: Operation<Grant>, waitMs: number, endsAt: number, attemptTimeoutMs: number) {
     this.progress = new Progress(call);
     this.#sender = sender;
     this.#call = call;
     this.#waitMs = waitMs;
-    this.#endsAt = clock.now() + waitMs;
+    this.#endsAt = endsAt;
     this.#longestHold = Math.min(LONGEST_HOLD_SECONDS, Math.floor(attemptTimeoutMs / 1000 - 1));
   }
 

@@ -213,7 +213,12 @@ export function leaveCall(ticket: Ticket): Call<true> {
 export function renewalCall(request: Operation<Grant>, { id, productId }: Pick<Grant, 'id' | 'productId'>, regain: boolean): Operation<Grant> {
   const ttl = number(parseObject(request.body)?.ttl_seconds) || DEFAULT_TTL_SECONDS;
   const body = amended(request.body, { ...(productId && { product_id: productId, fallbacks: undefined }), regain: regain || undefined });
-  return { ...request, body, idempotencyKey: `replaces:${id}:${ttl}:${randomUUID()}` };
+  return { ...request, body, idempotencyKey: replacingKey(id, ttl) };
+}
+
+/** With a TTL of 0, it stands for a new start of the program that had the lease. */
+export function replacingKey(leaseId: string, ttlSeconds: number): string {
+  return `replaces:${leaseId}:${ttlSeconds}:${randomUUID()}`;
 }
 
 export function borrowSeconds(durationMs: number): number {

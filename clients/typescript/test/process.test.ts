@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync, readFileSync, realpathSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, realpathSync, renameSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import fs from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import path from 'node:path';
 import { text as readAll } from 'node:stream/consumers';
 import { test, type TestContext } from 'node:test';
@@ -115,7 +117,7 @@ test('a stopped process keeps its seats and one that has died loses them, in a f
   child.kill('SIGCONT');
   child.stdin.end();
   await exit;
-  await (await server.client({ leaseDir }).checkout({ user })).return();
+  await (await server.client({ leaseDir }).checkout({ user: 'child' })).return();
   assert.deepEqual(server.all('return').filter((seen) => seen.crashed).map((seen) => seen.lease_id), ['lease-1']);
   assert.deepEqual(readdirSync(leaseDir), []);
 });
@@ -134,18 +136,56 @@ test('a file of another key or another machine is left alone', async (t) => {
   assert.deepEqual(server.all('return'), []);
 });
 
+test('starts at the same time continue each lease of the dead once, also one that a dead process had claimed', async (t) => {
+  const server = await Server.start(t);
+  const leaseDir = folder(t);
+  const dead = await Promise.all([1, 2, 3].map(() => start(t, server, leaseDir)));
+  const claimer = await start(t, server, leaseDir, `new client.constructor({ serverUrl: client.serverUrl, apiKey: 'clsk_test', productId: 'p', leaseDir: ${JSON.stringify(leaseDir)} }).checkout({ user: 'child' })`);
+  await Promise.all(dead.map(({ child, exit }) => (child.kill('SIGKILL'), exit)));
+  server.before = (op) => (op === 'checkout' ? (claimer.child.kill('SIGKILL'), 'cut') : undefined);
+  claimer.child.stdin.end();
+  await claimer.exit;
+  assert.equal(readdirSync(leaseDir).filter((name) => name.endsWith('.lost.lock')).length, 1);
+  server.before = () => undefined;
+  const leases = await Promise.all([1, 2, 3, 4, 5].map(() => server.client({ leaseDir }).checkout({ user: 'child' })));
+  assert.deepEqual(server.continued().toSorted(), ['lease-1', 'lease-2', 'lease-3', 'lease-4']);
+  await Promise.all(leases.map((lease) => lease.return()));
+  assert.deepEqual(readdirSync(leaseDir), []);
+});
+
+test('the leases of an earlier boot are continued, but not on a disk that may be shared', async (t) => {
+  const server = await Server.start(t);
+  const leaseDir = folder(t);
+  const { child, exit } = await start(t, server, leaseDir);
+  child.kill('SIGKILL');
+  await exit;
+  for (const name of readdirSync(leaseDir)) {
+    utimesSync(path.join(leaseDir, name), new Date(), name.endsWith('.sock') ? 0 : new Date());
+    renameSync(path.join(leaseDir, name), path.join(leaseDir, name.replace(/-[\da-f]{12}-/, '-000000000000-')));
+  }
+  const [NFS, EXT4] = [0x6969, 0xef53];
+  let type = NFS;
+  t.mock.method(fs, 'statfs', async () => ({ type }));
+  syncBuiltinESMExports();
+  await server.client({ leaseDir }).checkout({ user: 'child' });
+  assert.deepEqual(server.continued(), []);
+  type = EXT4;
+  await server.client({ leaseDir }).checkout({ user: 'child' });
+  assert.deepEqual(server.continued(), ['lease-1']);
+});
+
 test('the file stays small while leases come and go', (t) => {
   const leaseDir = folder(t);
   const file = new LeaseFile(readSettings({ serverUrl: 'http://a.localhost', apiKey: 'k', leaseDir }, {}));
-  file.add('first');
+  file.add('first', 'a-1');
   for (let i = 0; i < 500; i++) {
-    file.add(String(i).repeat(100));
+    file.add(String(i).repeat(100), 'b-1');
     file.remove(String(i).repeat(100));
   }
-  file.add('last');
+  file.add('last', 'c-2');
   const text = readFileSync(path.join(leaseDir, readdirSync(leaseDir).find((name) => name.endsWith('.nodejs')) ?? ''), 'utf8');
   assert.ok(text.length <= 64 << 10);
-  assert.deepEqual(noted(`${text}+cut-sho`), ['first', 'last']);
+  assert.deepEqual([...noted(`${text}+old\n+cut-sho`)], [['first', 'a-1'], ['last', 'c-2'], ['old', '']]);
   file.remove('first');
   file.remove('last');
   assert.deepEqual(readdirSync(leaseDir), []);

@@ -75,6 +75,11 @@ export class Server {
     return this.seen.filter((seen) => seen.op === op);
   }
 
+  /** The leases that checkouts have asked to continue. */
+  continued(): string[] {
+    return this.all('checkout').flatMap((seen) => /^replaces:(.+):0:/.exec(String(seen.idempotency_key))?.[1] ?? []);
+  }
+
   async #serve(request: http.IncomingMessage, response: http.ServerResponse): Promise<void> {
     const op = path.posix.basename(request.url ?? '');
     const body = (request.method === 'POST' ? await json(request) : {}) as Json;
