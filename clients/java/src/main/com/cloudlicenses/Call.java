@@ -4,6 +4,7 @@ import java.net.URI;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.Future;
 
 /** One call of the API, through all of its attempts. The {@link Dispatcher} keeps its state. */
@@ -63,6 +64,11 @@ final class Call<T> {
 
   static Call<Grant> checkout(String body, String idempotencyKey) {
     return new Call<>("/api/v1/licenses/checkout", body, idempotencyKey, Grant::read);
+  }
+
+  /** With a TTL of 0, it stands for a new start of the program that had the lease. */
+  static String replacingKey(String leaseId, long ttlSeconds) {
+    return "replaces:" + leaseId + ":" + ttlSeconds + ":" + UUID.randomUUID();
   }
 
   static Call<Waiter.Turn> waiting(String body, String idempotencyKey, long waitSeconds) {

@@ -3,7 +3,6 @@ package com.cloudlicenses;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
@@ -24,8 +23,7 @@ final class Keeper extends Hold {
 
   /** The checkout that replaces an expired lease. It keeps its key until it has an answer. */
   private final class Replacement {
-    final String key =
-        "replaces:" + grant.id() + ":" + again.ttl().toSeconds() + ":" + UUID.randomUUID();
+    final String key = Call.replacingKey(grant.id(), again.ttl().toSeconds());
     final Loop.Moment asked = loop.now();
     final boolean regains; // or else it may buy overage
     boolean unknown;
@@ -41,6 +39,9 @@ final class Keeper extends Hold {
 
   /** Every ID that the lease or its job has had: the application may return it by any. */
   final List<String> ids = new ArrayList<>(1);
+
+  /** That of the checkout as it was asked for. */
+  final String kind;
 
   private final Leases leases;
   private final Loop loop;
@@ -60,7 +61,8 @@ final class Keeper extends Hold {
   private Replacement replacement;
   private CompletableFuture<Void> returning;
 
-  Keeper(Leases leases, CheckoutRequest again) {
+  Keeper(Leases leases, CheckoutRequest again, String kind) {
+    this.kind = kind;
     this.leases = leases;
     this.again = again;
     loop = leases.loop;
@@ -182,6 +184,7 @@ final class Keeper extends Hold {
     }
     long limit = Math.min(timeLeft(), settings.timeoutNanos());
     if (limit <= 0) {
+      leases.lapsed(this);
       lose(new LapsedException(lastFailure));
     } else if (replacement != null) {
       replace(limit);
@@ -278,6 +281,9 @@ final class Keeper extends Hold {
       replacement = new Replacement(false);
       schedule(0);
     } else if (denied || ended != null) {
+      if (denied && !(failure instanceof Refused.LeaseReleased)) {
+        leases.lostFiles.add(grant.id(), kind);
+      }
       lose(denied ? failure : ended);
     } else {
       tryAgain(failure);
@@ -367,8 +373,9 @@ final class Keeper extends Hold {
   }
 
   private void sendReturn() {
+    boolean lapsed = lost.getNow(null) instanceof LapsedException;
     dispatcher.start(
-        Call.giveBack(grant.id(), undelivered || Exit.isCrash()).inBackground(),
+        Call.giveBack(grant.id(), undelivered || lapsed || Exit.isCrash()).inBackground(),
         settings.timeoutNanos(),
         (answer, failure) -> Loop.toward(returning, () -> returned(failure)));
   }

@@ -19,15 +19,17 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 
 /**
- * A file with a line {@code +ID} for each lease that was taken and {@code -ID} for each that has
- * ended. The system frees its lock however the process ends, so the next program knows which leases
- * were left. Errors are ignored: without the file, those leases expire.
+ * A file with the lines {@code +ID} and {@code =KIND} for each lease that was taken, and {@code
+ * -ID} for each that has ended. The system frees its lock however the process ends, so the next
+ * program knows which leases were left. Errors are ignored: without the file, those leases expire.
  *
  * <p>Used on the loop only, which also matters because an interrupt would close the channel.
  */
@@ -66,7 +68,7 @@ final class LeaseFile {
   }
 
   private final String prefix;
-  private final Set<String> live = new LinkedHashSet<>();
+  private final Map<String, String> live = new LinkedHashMap<>(); // each ID with its kind
   private Path directory; // null: keep no file
   private Path path;
   private FileChannel channel; // null while there is no file
@@ -77,14 +79,14 @@ final class LeaseFile {
     this.prefix = prefix;
   }
 
-  void add(String id) {
-    if (directory != null && live.add(id)) {
-      write("+" + id + "\n");
+  void add(String id, String kind) {
+    if (directory != null && live.putIfAbsent(id, kind) == null) {
+      write(lines(Map.of(id, kind)));
     }
   }
 
   void remove(String id) {
-    if (!live.remove(id) || channel == null) {
+    if (live.remove(id) == null || channel == null) {
       return;
     }
     if (live.isEmpty()) {
@@ -95,13 +97,19 @@ final class LeaseFile {
     }
   }
 
+  private static String lines(Map<String, String> leases) {
+    return leases.entrySet().stream()
+        .map(lease -> "+" + lease.getKey() + "\n=" + lease.getValue() + "\n")
+        .collect(Collectors.joining());
+  }
+
   private void write(String line) {
     try {
       if (channel == null) {
         create();
       }
       if (channel.position() >= rewriteAt) {
-        line = "+" + String.join("\n+", live) + "\n";
+        line = lines(live);
         channel.truncate(0);
         rewriteAt = Math.max(LONG, 2L * line.length());
       }
@@ -154,27 +162,41 @@ final class LeaseFile {
     directory = null;
   }
 
-  List<Leftover> claimLeftovers() {
-    List<Leftover> found = new ArrayList<>();
+  List<Path> listing() {
+    List<Path> found = new ArrayList<>();
     if (directory == null) {
       return found;
     }
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*" + SUFFIX)) {
-      for (Path file : files) {
-        if (!file.toString().endsWith(PROCESS) && Files.isRegularFile(file)) {
-          claim(file, found);
-        }
-      }
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
+      files.forEach(found::add);
     } catch (IOException | DirectoryIteratorException e) {
       // Most likely there is no folder yet.
     }
     return found;
   }
 
-  private void claim(Path file, List<Leftover> found) {
+  /** Tells whether it is such a file about the same server, key and machine. */
+  boolean isOurs(Path file) {
+    String name = file.getFileName().toString();
+    return name.startsWith(prefix) && name.endsWith(SUFFIX);
+  }
+
+  /** Locks the files of ended programs, and makes those of their lost leases. */
+  List<Leftover> claimLeftovers(List<Path> files, LostFiles lost) {
+    List<Leftover> found = new ArrayList<>();
+    for (Path file : files) {
+      String name = file.toString();
+      if (name.endsWith(SUFFIX) && !name.endsWith(PROCESS) && Files.isRegularFile(file)) {
+        claim(file, lost, found);
+      }
+    }
+    return found;
+  }
+
+  private void claim(Path file, LostFiles lost, List<Leftover> found) {
     FileChannel claimed = null;
     try {
-      boolean ours = file.getFileName().toString().startsWith(prefix);
+      boolean ours = isOurs(file);
       if (!ours
           && Files.getLastModifiedTime(file).toInstant().isAfter(Instant.now().minus(MEMORY))) {
         return;
@@ -184,7 +206,10 @@ final class LeaseFile {
         claimed.close(); // its process lives
       } else if (ours) {
         byte[] text = Channels.newInputStream(claimed).readNBytes(MAX_READ);
-        found.add(new Leftover(file, claimed, parse(new String(text, UTF_8))));
+        Map<String, String> leases = parse(new String(text, UTF_8));
+        leases.forEach(lost::add);
+        dropKinds(claimed, leases);
+        found.add(new Leftover(file, claimed, List.copyOf(leases.keySet())));
       } else {
         discard(file, claimed);
       }
@@ -194,17 +219,37 @@ final class LeaseFile {
     }
   }
 
-  /** Returns the leases that were live, oldest first. A line that was cut short is ignored. */
-  static List<String> parse(String text) {
-    Set<String> ids = new LinkedHashSet<>();
+  /** If the file outlasts this sweep, the next must not offer continued leases again. */
+  private static void dropKinds(FileChannel channel, Map<String, String> leases) {
+    if (leases.values().stream().allMatch(String::isEmpty)) {
+      return;
+    }
+    try {
+      String ids = "+" + String.join("\n+", leases.keySet()) + "\n";
+      Channels.newOutputStream(channel.truncate(0)).write(ids.getBytes(UTF_8));
+    } catch (IOException e) {
+      // This sweep returns them all the same.
+    }
+  }
+
+  /**
+   * Returns the leases that were live, oldest first: each ID with its kind, which may be empty. A
+   * line that was cut short is ignored.
+   */
+  static Map<String, String> parse(String text) {
+    Map<String, String> leases = new LinkedHashMap<>();
+    String before = "";
     for (String line : text.substring(0, text.lastIndexOf('\n') + 1).split("\n")) {
       if (line.startsWith("+")) {
-        ids.add(line.substring(1).strip());
+        leases.put(line.substring(1).strip(), "");
+      } else if (line.startsWith("=") && before.startsWith("+")) {
+        leases.put(before.substring(1).strip(), line.substring(1).strip());
       } else if (line.startsWith("-")) {
-        ids.remove(line.substring(1).strip());
+        leases.remove(line.substring(1).strip());
       }
+      before = line;
     }
-    return List.copyOf(ids);
+    return leases;
   }
 
   private static void discard(Path path, FileChannel channel) {

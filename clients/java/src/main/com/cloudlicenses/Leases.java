@@ -1,5 +1,6 @@
 package com.cloudlicenses;
 
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -24,15 +25,21 @@ final class Leases {
   /** After a longer sleep the network may be another one, where old connections only hang. */
   private static final long LONG_ASLEEP = 30 * Loop.SECOND;
 
+  private record Checkout(
+      CheckoutRequest request, Consumer<QueuePlace> places, CompletableFuture<Lease> result) {}
+
   final Settings settings;
   final Loop loop;
   final Dispatcher dispatcher;
+  final LostFiles lostFiles;
   private final Transport transport;
   private final LeaseFile file;
   private final Set<Keeper> keepers = new LinkedHashSet<>();
   private final Map<String, Keeper> byId = new HashMap<>();
   private final Map<CompletableFuture<Lease>, Call<Grant>> checkouts = new HashMap<>();
   private final Map<CompletableFuture<Lease>, Waiter> waiters = new HashMap<>();
+  private final Set<String> swept = new HashSet<>(); // leftovers that the server has answered for
+  private final Set<String> lapsed = new HashSet<>(); // while the server may still have them
   private CompletableFuture<Void> recovered;
   private CompletableFuture<Void> closing;
   private Loop.Moment lastLook;
@@ -45,6 +52,7 @@ final class Leases {
     transport.prepare();
     dispatcher = new Dispatcher(settings, loop, transport);
     file = new LeaseFile(settings.leaseDirectory(), settings.leasePrefix());
+    lostFiles = new LostFiles(settings.leaseDirectory(), settings.leasePrefix());
   }
 
   boolean isClosed() {
@@ -75,19 +83,65 @@ final class Leases {
     whenRecovered(
         result,
         () -> {
-          if (request.waitNanos > 0) {
-            Waiter waiter = new Waiter(this, request, places, result);
-            waiters.put(result, waiter);
-            waiter.start((answer, failure) -> ended(request, result, answer, failure));
-            return;
+          Checkout checkout = new Checkout(request, places, result);
+          LostFiles.Claim claim =
+              request.idempotencyKey == null ? lostFiles.claim(LostFiles.kind(request)) : null;
+          if (claim == null) {
+            ask(
+                checkout,
+                request.key(),
+                (answer, failure) -> ended(request, result, answer, failure));
+          } else {
+            continueLost(checkout, claim);
           }
-          checkouts.put(
-              result,
-              dispatcher.start(
-                  Call.checkout(request.body(), request.key()).provedTo(settings.root()),
-                  settings.timeoutNanos(),
-                  (answer, failure) -> ended(request, result, answer, failure)));
         });
+  }
+
+  private void ask(Checkout checkout, String key, Call.Listener<Grant> listener) {
+    CheckoutRequest request = checkout.request();
+    if (request.waitNanos > 0) {
+      Waiter waiter = new Waiter(this, request, key, checkout.places(), checkout.result());
+      waiters.put(checkout.result(), waiter);
+      waiter.start(listener);
+    } else {
+      Call<Grant> call = Call.checkout(request.body(), key).provedTo(settings.root());
+      checkouts.put(checkout.result(), dispatcher.start(call, settings.timeoutNanos(), listener));
+    }
+  }
+
+  /**
+   * Checks out as the new start of a lost lease. If the server still has that, it is in the way.
+   */
+  private void continueLost(Checkout checkout, LostFiles.Claim claim) {
+    CompletableFuture<Lease> result = checkout.result();
+    result.whenComplete((lease, failure) -> loop.execute(claim::release));
+    Call.Listener<Grant> last =
+        (answer, failure) -> {
+          if (failure == null) {
+            claim.continued();
+          }
+          claim.release();
+          ended(checkout.request(), result, answer, failure);
+        };
+    Call.Listener<Grant> first =
+        (answer, failure) -> {
+          // A server or agent of 1.1.0 refuses such a key.
+          boolean old =
+              failure instanceof Refused.LeaseReleased || failure instanceof Refused.InvalidField;
+          if (old && !result.isDone()) {
+            Loop.toward(result, () -> ask(checkout, checkout.request().key(), last));
+          } else {
+            last.ended(answer, failure);
+          }
+        };
+    String id = claim.leaseId();
+    Runnable next = () -> ask(checkout, Call.replacingKey(id, 0), first);
+    if (swept.contains(id)) {
+      next.run();
+    } else {
+      call(Call.giveBack(id, true), RECOVERY_LIMIT)
+          .whenComplete((at, failure) -> whenRecovered(result, next));
+    }
   }
 
   private void ended(
@@ -111,7 +165,8 @@ final class Leases {
       result.completeExceptionally(grant.ended()); // it has no token
       return;
     }
-    Keeper keeper = new Keeper(this, request.narrowedTo(grant.productId()));
+    Keeper keeper =
+        new Keeper(this, request.narrowedTo(grant.productId()), LostFiles.kind(request));
     try {
       deliver(keeper, keeper.verify(request, answer), result);
     } catch (TokenException e) {
@@ -175,7 +230,8 @@ final class Leases {
     if (keeper != null) {
       return keeper.giveBack();
     }
-    return call(Call.giveBack(leaseId, false), settings.timeoutNanos()).thenApply(at -> null);
+    return call(Call.giveBack(leaseId, lapsed.contains(leaseId)), settings.timeoutNanos())
+        .thenApply(at -> null);
   }
 
   <T> CompletableFuture<T> call(Call<T> call, long limitNanos) {
@@ -201,10 +257,18 @@ final class Leases {
     }
     keepers.add(keeper);
     keeper.grant.ids().forEach(id -> byId.put(id, keeper));
-    file.add(keeper.grant.id());
+    file.add(keeper.grant.id(), keeper.kind);
     if (previous != null && !previous.id().equals(keeper.grant.id())) {
       file.remove(previous.id());
     }
+  }
+
+  /** Notes a lapse, before the keeper is forgotten and the program is told. */
+  void lapsed(Keeper keeper) {
+    String id = keeper.grant.id();
+    lostFiles.add(id, keeper.kind);
+    lapsed.add(id);
+    loop.after(keeper.grant.ttlNanos(), () -> lapsed.remove(id));
   }
 
   void forget(Keeper keeper) {
@@ -236,21 +300,29 @@ final class Leases {
     return slept > 0;
   }
 
-  /** Returns the leases of programs that have ended without doing so. */
+  /**
+   * Returns the leases of programs that have ended without doing so, and learns of the lost ones.
+   */
   private void recover() {
-    recovered = new CompletableFuture<>();
-    Future<?> limit = loop.after(RECOVERY_LIMIT, () -> recovered.complete(null));
+    CompletableFuture<Void> over = new CompletableFuture<>();
+    List<Path> listing = file.listing();
+    // Another process may sweep one of our files meanwhile.
+    boolean met = listing.stream().anyMatch(file::isOurs);
+    recovered =
+        over.thenRun(() -> Loop.runLoudly(() -> lostFiles.learn(met ? file.listing() : listing)));
+    Future<?> limit = loop.after(RECOVERY_LIMIT, () -> over.complete(null));
     CompletableFuture<?>[] files =
-        file.claimLeftovers().stream().map(this::recover).toArray(CompletableFuture<?>[]::new);
+        file.claimLeftovers(listing, lostFiles).stream()
+            .map(this::recover)
+            .toArray(CompletableFuture<?>[]::new);
     CompletableFuture.allOf(files)
         .thenRun(() -> {
           Loop.cancel(limit);
-          recovered.complete(null);
+          over.complete(null);
         });
   }
 
   private CompletableFuture<?> recover(LeaseFile.Leftover leftover) {
-    Set<String> open = new HashSet<>(leftover.ids());
     CompletableFuture<?>[] returns =
         leftover.ids().stream()
             .map(id ->
@@ -260,9 +332,10 @@ final class Leases {
                     .handle((at, failure) ->
                         (failure == null
                                 || (failure instanceof RefusedException e && !e.isRetryable()))
-                            && open.remove(id)))
+                            && swept.add(id)))
             .toArray(CompletableFuture<?>[]::new);
-    return CompletableFuture.allOf(returns).thenRun(() -> leftover.release(open.isEmpty()));
+    return CompletableFuture.allOf(returns)
+        .thenRun(() -> leftover.release(swept.containsAll(leftover.ids())));
   }
 
   /** Returns all seats, as far as that is possible within {@link #CLOSE_LIMIT}. */

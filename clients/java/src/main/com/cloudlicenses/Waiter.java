@@ -52,6 +52,7 @@ final class Waiter {
   Waiter(
       Leases leases,
       CheckoutRequest request,
+      String key,
       Consumer<QueuePlace> places,
       CompletableFuture<?> result) {
     this.result = result;
@@ -59,7 +60,7 @@ final class Waiter {
     this.request = request;
     this.places = places;
     loop = leases.loop;
-    key = request.key();
+    this.key = key;
     until = loop.monotonicNanos() + request.waitNanos;
   }
 

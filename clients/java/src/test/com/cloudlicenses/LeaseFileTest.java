@@ -11,6 +11,7 @@ import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -21,7 +22,12 @@ class LeaseFileTest {
 
   /** Another process: prints how many files it could claim. */
   public static void main(String[] args) {
-    System.out.print(new LeaseFile(Path.of(args[0]), "p-").claimLeftovers().size());
+    System.out.print(leftovers(Path.of(args[0])).size());
+  }
+
+  private static List<LeaseFile.Leftover> leftovers(Path directory) {
+    LeaseFile file = new LeaseFile(directory, "p-");
+    return file.claimLeftovers(file.listing(), new LostFiles(null, "p-"));
   }
 
   private List<Path> files() throws IOException {
@@ -33,8 +39,8 @@ class LeaseFileTest {
   @Test
   void aSecondClientInTheJvmDoesNotDropTheLock() throws Exception {
     LeaseFile first = new LeaseFile(directory, "p-");
-    first.add("lease-1");
-    assertEquals(List.of(), new LeaseFile(directory, "p-").claimLeftovers());
+    first.add("lease-1", "a-1");
+    assertEquals(List.of(), leftovers(directory));
     Process other =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -51,15 +57,17 @@ class LeaseFileTest {
   @Test
   void whatAClosedClientLeavesIsFoundInTheSameJvm() throws Exception {
     LeaseFile file = new LeaseFile(directory, "p-");
-    file.add("first");
+    file.add("first", "a-1");
     for (int i = 0; i < 10_000; i++) {
-      file.add("lease-" + i);
+      file.add("lease-" + i, "b-1");
       file.remove("lease-" + i);
     }
-    file.add("last");
+    file.add("last", "c-2");
     file.close();
     assertTrue(Files.size(files().get(0)) < 70_000);
-    LeaseFile.Leftover left = new LeaseFile(directory, "p-").claimLeftovers().get(0);
+    assertEquals(
+        Map.of("first", "a-1", "last", "c-2"), LeaseFile.parse(Files.readString(files().get(0))));
+    LeaseFile.Leftover left = leftovers(directory).get(0);
     assertEquals(List.of("first", "last"), left.ids());
     left.release(true);
     assertEquals(List.of(), files());
@@ -71,13 +79,13 @@ class LeaseFileTest {
     Path recent = Files.writeString(directory.resolve("q-1" + LeaseFile.SUFFIX), "+a\n");
     Path old = Files.writeString(directory.resolve("q-2" + LeaseFile.SUFFIX), "+a\n");
     Files.setLastModifiedTime(old, FileTime.from(Instant.now().minus(Duration.ofDays(31))));
-    assertEquals(List.of(), new LeaseFile(directory, "p-").claimLeftovers());
+    assertEquals(List.of(), leftovers(directory));
     assertEquals(Set.of(ofGo, recent), Set.copyOf(files()));
   }
 
   @Test
   void aLineThatWasCutShortNamesNoLease() {
-    assertEquals(List.of("lease-2"), LeaseFile.parse("+lease-1\n+lease-2\n-lease-1\n+lease-3"));
+    assertEquals(Map.of("lease-2", ""), LeaseFile.parse("+lease-1\n+lease-2\n-lease-1\n+lease-3"));
   }
 
   @Test

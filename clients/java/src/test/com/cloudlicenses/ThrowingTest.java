@@ -98,7 +98,7 @@ class ThrowingTest {
       }
       return factory.newThread(task);
     });
-    Keeper keeper = new Keeper(client.leases, CheckoutRequest.forUser("alice"));
+    Keeper keeper = new Keeper(client.leases, CheckoutRequest.forUser("alice"), "");
     CompletableFuture<LicenseException> told = new CompletableFuture<>();
     new Lease(loop, keeper, false).onLost(told::complete);
     keeper.lost.complete(new LapsedException(null));
