@@ -52,6 +52,7 @@ a lease whose regain is refused is continued, and a released one is not:
     - saw: {op: checkout, key: "replaces:…:0:…", keys: 1}
 
 a start that fails in the outage leaves the lease to be continued:
+  case: Next start
   steps:
     - {app: first, open: {}}
     - {app: first, checkout: {user: alice}, as: a}
@@ -141,17 +142,18 @@ a server that can't continue a lease gets an ordinary checkout:
     - saw: {op: checkout, key: "replaces:…", keys: 2}
 
 a checkout that waits continues a lease:
+  case: Next start
   steps:
     - {app: first, open: {}}
     - {app: first, checkout: {user: alice}, as: a}
     - {app: first, kill: true}
     - crash: "${a.id}"
     - {app: here, open: {server_url: "${other}"}}
-    - {app: here, checkout: {user: bob}, as: taken}
+    - {app: here, checkout: {user: bob}}
     - open: {}
     - {checkout: {user: alice, wait_ms: 60000}, as: b, later: true}
     - waiting: 1
-    - {app: here, return: {lease: taken}}
+    - {app: here, end: true}
     - await: b
     - saw: {op: checkout, key: "replaces:${a.id}:0:…", reply: {lease_id: "${b.id}"}}
 
@@ -173,6 +175,7 @@ one library continues the lease of another:
     - *b_once
 
 who continues overage gets overage, and leaves the committed seat to its holder:
+  case: Next start
   overage: 1
   steps:
     - {app: first, open: {}}

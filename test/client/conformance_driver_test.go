@@ -177,6 +177,9 @@ func (d *driver) end(by string) {
 }
 
 func (d *driver) kill() {
+	if d.runs != nil {
+		d.runs.killAll()
+	}
 	_ = d.cmd.Process.Kill() // it may have ended
 	<-d.ended
 }

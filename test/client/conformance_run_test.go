@@ -29,6 +29,7 @@ type runs struct {
 	opened  object
 	states  map[int]object // by checkout; driver.mu guards them
 	inputs  []io.WriteCloser
+	started []*exec.Cmd
 }
 
 // take reports whether a command is one for `run`, and starts it.
@@ -53,7 +54,7 @@ case $by in error) ulimit -c 0; kill -ABRT $$ ;; interrupt) kill -INT $$ ;; stat
 
 var runFlags = map[string]string{
 	"product_id": "--product=%v", "vendor_id": "--vendor=%v", "user": "--user=%v", "count": "--count=%v",
-	"version": "--app-version=%v", "ttl_seconds": "--ttl=%vs", "timeout_ms": "--timeout=%vms",
+	"version": "--app-version=%v", "ttl_seconds": "--ttl=%vs", "timeout_ms": "--timeout=%vms", "wait_ms": "--wait=%vms",
 }
 
 func (r *runs) checkOut(id int, members object) {
@@ -85,11 +86,8 @@ func (r *runs) checkOut(id int, members object) {
 	stderr, err := cmd.StderrPipe()
 	require.NoError(r.t, err)
 	require.NoError(r.t, cmd.Start())
-	r.inputs = append(r.inputs, in)
-	r.t.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
-	})
+	r.inputs, r.started = append(r.inputs, in), append(r.started, cmd)
+	r.t.Cleanup(r.killAll)
 	go r.follow(id, stops, stderr)
 }
 
@@ -148,5 +146,12 @@ func (r *runs) end(by string) {
 	for _, in := range r.inputs {
 		_, _ = fmt.Fprintln(in, by)
 		_ = in.Close()
+	}
+}
+
+func (r *runs) killAll() {
+	for _, cmd := range r.started {
+		_ = cmd.Process.Kill() // it may have ended
+		_ = cmd.Wait()
 	}
 }
