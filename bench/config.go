@@ -127,11 +127,12 @@ type Sizes struct {
 	// sign-ons at once.
 	Workstations, Products, SignOns int
 	Morning                         time.Duration
-	// Scenarios connections and surge: the workstations, the longest pause between two heartbeats of one, and
-	// the limits of each node.
+	// The WorkstationScenarios: the workstations, the longest pause between two heartbeats of one, and
+	// the limits of each node. Scenario connections has no limit of cores, and neither has 0.
 	Connected int
 	Beat      time.Duration
 	Node      NodeSize
+	NodeCores float64
 	// SnapshotEntries is the number of log entries between two snapshots; 0: the engine's
 	// default.
 	SnapshotEntries int
@@ -148,6 +149,7 @@ var DefaultSizes = Sizes{
 	Leases: 1_000_000, BilledTenants: 1000, BilledRecords: 1_000_000, Dashboards: 1000, Kills: 50, Moves: 20, MovedLeases: 100_000,
 	Idle: time.Minute, Elections: 5 * time.Minute, SteadyTenants: 10_000, Steady: 10 * time.Minute, FleetLeases: 100_000, Fleet: 2 * time.Minute,
 	Workstations: 20_000, Products: 5000, SignOns: 200, Morning: 5 * time.Minute, Connected: 6000, Beat: 20 * time.Second,
+	NodeCores: 0.1,
 }
 
 // Progress receives the progress of a run.
@@ -240,15 +242,23 @@ const highestRate = 10_000_000
 // longestDelay lets a cluster form in the time that a run allows for it.
 const longestDelay = 250 * time.Millisecond
 
+// leastCores is what a node can be throttled to.
+const leastCores = 0.05
+
+// WorkstationScenarios give each workstation a client of its own.
+var WorkstationScenarios = []string{"connections", "surge", "crowd", "farm", "outage", "rush", "balanced"}
+
 // checkSizes rejects sizes that the requested scenarios can't use.
 func (c *Config) checkSizes() error {
 	s := &c.Sizes
-	if slices.Contains(c.Scenarios, "connections") || slices.Contains(c.Scenarios, "surge") {
+	if slices.ContainsFunc(c.Scenarios, func(s string) bool { return slices.Contains(WorkstationScenarios, s) }) {
 		switch {
 		case s.Connected < 1:
 			return fmt.Errorf("%d connected workstations: want 1 or more", s.Connected)
 		case s.Beat < 100*time.Millisecond || s.Beat > usualBeat:
 			return fmt.Errorf("a heartbeat every %s: want 100ms to %s", s.Beat, usualBeat)
+		case !(s.NodeCores == 0 || s.NodeCores >= leastCores):
+			return fmt.Errorf("%g cores for a node: want %g or more, or 0 for no limit", s.NodeCores, leastCores)
 		case s.Node.Files < 0 || s.Node.MemoryMiB < 0:
 			return fmt.Errorf("a node with %d files and %d MiB: want 0 or more of each", s.Node.Files, s.Node.MemoryMiB)
 		}

@@ -13,7 +13,7 @@ import (
 )
 
 // Scenario fleet carries its leases over a few connections. Real programs have a TLS connection each, which
-// the scenarios connections and surge measure.
+// the scenario connections measures.
 
 const (
 	// measuredBeats is for how many intervals a measurement lasts. From an interval of 15 s on, that is
@@ -28,7 +28,7 @@ const (
 func (r *runner) connections(ctx context.Context) error {
 	var shared, handshake float64 // microseconds of processor time
 	for _, wiring := range []wiring{{name: "shared connections", shared: true}, {name: "HTTP/2", http2: true}, {name: "HTTP/1.1"}} {
-		err := r.withWorkstations(ctx, "connections", wiring, func(s *subject, w *workstations, figures map[string]float64) (err error) {
+		err := r.withWorkstations(ctx, wiring, func(s *subject, w *workstations, figures map[string]float64) (err error) {
 			if err = r.watchWorkstations(ctx, s, w, figures); err != nil {
 				return err
 			}
@@ -49,25 +49,24 @@ func (r *runner) connections(ctx context.Context) error {
 
 // withWorkstations starts a secured cluster and its workstations, and calls measure once each has sent a heartbeat,
 // which takes it to its leader. It reports the figures with those of seats and memory.
-func (r *runner) withWorkstations(ctx context.Context, scenario string, wiring wiring, measure func(*subject, *workstations, map[string]float64) error) error {
+func (r *runner) withWorkstations(ctx context.Context, wiring wiring, measure func(*subject, *workstations, map[string]float64) error) error {
 	p, sizes := r.http(), &r.cfg.Sizes
 	p.tenants, p.pools, p.tls, p.route, p.small = 1, 1, true, RouteLeader, sizes.Node
 	return r.with(ctx, p, func(s *subject) error {
-		t, ok := s.target.(*httpTarget)
-		if !ok {
-			return fmt.Errorf("%T is no cluster over HTTP", s.target)
+		w, err := newWorkstations(s, wiring, sizes.Beat)
+		if err != nil {
+			return err
 		}
 		before, err := s.rig.memoryKiB("VmRSS:")
 		if err != nil {
 			return err
 		}
 		running, stop := context.WithCancel(ctx)
-		w := &workstations{rig: s.rig, tenant: t.tenants[0], wiring: wiring, beat: sizes.Beat, extra: make(chan chan struct{})}
 		defer w.running.Wait()
 		defer stop()
-		r.cfg.Progress.Begin(fmt.Sprintf("%s: %d workstations, %s", scenario, sizes.Connected, wiring.name), 0)
+		r.cfg.Progress.Begin(fmt.Sprintf("connections: %d workstations, %s", sizes.Connected, wiring.name), 0)
 		begin, figures := time.Now(), map[string]float64{}
-		if err = errors.Join(w.start(running, sizes.Connected), pause(ctx, sizes.Beat)); err == nil {
+		if err = errors.Join(w.start(running, sizes.Connected, sizes.Beat), pause(ctx, sizes.Beat)); err == nil {
 			err = measure(s, w, figures)
 		}
 		peak, unknown := s.rig.memoryKiB("VmHWM:")
@@ -79,7 +78,7 @@ func (r *runner) withWorkstations(ctx context.Context, scenario string, wiring w
 		figures["checkouts_failed"] = float64(int64(sizes.Connected) - w.seated.Load())
 		figures["memory_peak_mib"], figures["memory_per_workstation_kib"] = peak/1024, (peak-before)/float64(sizes.Connected)
 		r.cfg.Progress.End(fmt.Sprintf("%d seats lost", w.lost.Load()))
-		r.note(scenario, wiring.name, p, time.Since(begin), figures)
+		r.note("connections", wiring.name, p, time.Since(begin), figures)
 		return nil
 	})
 }

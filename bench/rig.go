@@ -46,7 +46,9 @@ type rigConfig struct {
 	snapshotEntries int
 	// resolver is a DNS server for sign-ups. With one, the nodes may also ask an OpenID provider on loopback.
 	resolver string
-	small    NodeSize
+	// front is the address of a balancer that ends TLS; empty: there is none.
+	front string
+	small NodeSize
 }
 
 // server is a node of the cluster.
@@ -123,6 +125,9 @@ func (c *rig) layOut() error {
 		}
 		if c.cfg.resolver != "" {
 			s.argv = append(s.argv, "--dns-resolver", c.cfg.resolver, "--webhook-allow-private")
+		}
+		if _, port, behind := strings.Cut(c.cfg.front, ":"); behind {
+			s.argv = append(s.argv, "--trusted-proxies", "127.0.0.1", "--advertise-http", "https://vendors."+domain+":"+port)
 		}
 		if c.cfg.secured {
 			s.argv = append(s.argv, "--cert-dir", filepath.Join(c.certDir(), id), "--kek-file", filepath.Join(c.certDir(), "kek.key"))

@@ -137,6 +137,7 @@ type plan struct {
 	tell          string // what a sweep varies, shown instead of the number of tenants
 	running       string // URL of a running cluster; empty: start one
 	resolver      string // see rigConfig
+	front         string // likewise
 	small         NodeSize
 }
 
@@ -266,7 +267,7 @@ func (r *runner) start(ctx context.Context, p plan) (s *subject, stop func() err
 	}
 	c, err := startRig(ctx, rigConfig{
 		binary: r.cfg.Binary, dir: dir, nodes: p.nodes, groups: p.groups, secured: p.tls, snapshotEntries: r.cfg.Sizes.SnapshotEntries, resolver: p.resolver,
-		small: p.small,
+		small: p.small, front: p.front,
 	})
 	if err != nil {
 		return nil, nil, errors.Join(err, remove())

@@ -3,6 +3,8 @@
 package bench
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -101,7 +103,7 @@ func TestFleet(t *testing.T) {
 func TestConnections(t *testing.T) {
 	t.Parallel()
 	cfg := quickConfig(t)
-	cfg.Scenarios, cfg.Nodes, cfg.Sizes = []string{"connections", "surge"}, 1, Sizes{Connected: 120, Beat: time.Second, Node: NodeSize{Files: 200, MemoryMiB: 512}}
+	cfg.Scenarios, cfg.Nodes, cfg.Sizes = []string{"connections"}, 1, Sizes{Connected: 120, Beat: time.Second, Node: NodeSize{Files: 200, MemoryMiB: 512}}
 	report, err := Run(t.Context(), cfg)
 	require.NoError(t, err)
 	figures := map[string]map[string]float64{}
@@ -115,7 +117,49 @@ func TestConnections(t *testing.T) {
 		require.Positive(t, figures[scheme]["cpu_us_per_heartbeat"], scheme)
 		require.Positive(t, figures[scheme]["bystander_p99_ms"], scheme)
 	}
-	require.Positive(t, figures["a handshake for each heartbeat"]["served_at_twice_per_second"])
+}
+
+// TestOverload tells short versions of the stories, of one node with a fifth of a core.
+func TestOverload(t *testing.T) {
+	t.Parallel()
+	cfg := quickConfig(t)
+	cfg.Scenarios, cfg.Nodes = []string{"surge", "crowd", "farm", "outage", "rush"}, 1
+	cfg.Sizes = Sizes{Connected: 40, Beat: 300 * time.Millisecond, NodeCores: 0.2}
+	report, err := Run(t.Context(), cfg)
+	require.NoError(t, err)
+	require.Len(t, report.Results, 9, "all but the last measure the capacity first")
+	for i, r := range report.Results[:8] {
+		require.Contains(t, r.Figures, figureSaturated)
+		if i%2 == 1 {
+			require.Positive(t, r.Figures["workstations"], r.Scenario)
+			require.Positive(t, r.Figures["bystander_p99_ms"], r.Scenario)
+			require.InDelta(t, r.Figures[figureServed]/report.Results[i-1].Figures[figureServed], r.Figures["served_of_capacity"], 1e-9, r.Scenario)
+			require.Zero(t, r.Figures["bystander_failed"]+r.Figures["elections"], r.Scenario)
+		}
+	}
+	rush := report.Results[8].Figures
+	require.Positive(t, rush["checkout_longest_ms"])
+	require.Zero(t, rush["checkout_failed"])
+}
+
+// TestThrottleStopsAndContinues: a process that never waits is found stopped, and runs again afterward.
+func TestThrottleStopsAndContinues(t *testing.T) {
+	s := new(server)
+	s.argv, s.logPath = []string{"sh", "-c", "while :; do :; done"}, filepath.Join(t.TempDir(), "log")
+	require.NoError(t, s.start())
+	defer func() { require.NoError(t, s.Kill()) }()
+	r := &runner{own: serverBinary, cfg: Config{Sizes: Sizes{NodeCores: leastCores}}}
+	require.NoError(t, r.throttled(t.Context(), &rig{cfg: rigConfig{dir: t.TempDir()}, servers: []*server{s}}, map[string]float64{}, func() error {
+		return await(t.Context(), "stop", time.Minute, func() error {
+			status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.PID()))
+			if err == nil && !strings.Contains(string(status), "(stopped)") {
+				err = errors.New("it runs")
+			}
+			return err
+		})
+	}))
+	used := processorTime(s.PID())
+	require.Eventually(t, func() bool { return processorTime(s.PID()) > used+longestStop }, time.Minute, time.Millisecond)
 }
 
 // TestMonday has more sign-ons at once than a provider has places.

@@ -3,6 +3,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
@@ -29,6 +31,9 @@ type wiring struct {
 	http2  bool
 	shared bool // all use one client
 	closes bool // each request has a new connection
+	// atLeader has all enter at the leader, and front at a balancer. Otherwise they enter at the nodes in turn, as DNS would have it.
+	atLeader bool
+	front    string
 }
 
 // workstations each hold a seat and send its heartbeats, with the Go client.
@@ -37,31 +42,56 @@ type workstations struct {
 	tenant Tenant
 	wiring wiring
 	beat   time.Duration
+	// entries are the addresses at which they enter.
+	entries []string
 
-	// extra has an idle workstation send a heartbeat at once, and then close the channel that it has received.
-	extra   chan chan struct{}
-	running sync.WaitGroup
+	restless chan struct{} // once it is closed, they no longer pause
+	cut      atomic.Bool   // they can't connect
+	running  sync.WaitGroup
 
 	seated, lost atomic.Int64
 	beats, dials atomic.Int64 // heartbeats that have succeeded, and connections that were opened
-	waiting      atomic.Int64 // heartbeats that are on their way
 }
 
-// client returns one that enters at the i-th node in turn, as DNS would have it.
+// newWorkstations returns those of a cluster's first tenant. None has started.
+func newWorkstations(s *subject, wiring wiring, beat time.Duration) (*workstations, error) {
+	t, ok := s.target.(*httpTarget)
+	if !ok {
+		return nil, fmt.Errorf("%T is no cluster over HTTP", s.target)
+	}
+	w := &workstations{rig: s.rig, tenant: t.tenants[0], wiring: wiring, beat: beat, entries: t.addrs, restless: make(chan struct{})}
+	if wiring.atLeader {
+		w.entries = []string{t.leader(0)}
+	} else if wiring.front != "" {
+		w.entries = []string{wiring.front}
+	}
+	return w, nil
+}
+
+// client returns that of the i-th workstation.
 func (w *workstations) client(i int, tenant Tenant) (*licenseclient.Client, error) {
+	return w.clientAt(w.entries[i%len(w.entries)], tenant, w.wiring)
+}
+
+func (w *workstations) clientAt(entry string, tenant Tenant, wiring wiring) (*licenseclient.Client, error) {
 	host := tenant.ID + "." + domain
-	_, port, _ := net.SplitHostPort(w.rig.servers[i%len(w.rig.servers)].http) // layOut has made it
+	_, port, _ := net.SplitHostPort(entry) // addresses has made it
 	t := licenseclient.DefaultTransport()
 	t.TLSClientConfig = &tls.Config{RootCAs: w.rig.tls.RootCAs, MinVersion: tls.VersionTLS12}
-	t.IdleConnTimeout = time.Duration(float64(t.IdleConnTimeout) * w.beat.Seconds() / usualBeat.Seconds())
-	t.DisableKeepAlives = w.wiring.closes
+	if tenant == w.tenant {
+		t.IdleConnTimeout = time.Duration(float64(t.IdleConnTimeout) * w.beat.Seconds() / usualBeat.Seconds())
+	}
+	t.DisableKeepAlives = wiring.closes
 	t.Protocols = new(http.Protocols)
 	t.Protocols.SetHTTP1(true)
-	t.Protocols.SetHTTP2(w.wiring.http2)
+	t.Protocols.SetHTTP2(wiring.http2)
 	dial := t.DialContext
 	t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-		if tenant == w.tenant {
-			w.dials.Add(1)
+		if tenant != w.tenant {
+			return dial(ctx, network, address)
+		}
+		if w.dials.Add(1); w.cut.Load() {
+			return nil, cmp.Or(pause(ctx, time.Second), error(syscall.EHOSTUNREACH)) // TCP would try again then
 		}
 		return dial(ctx, network, address)
 	}
@@ -71,12 +101,12 @@ func (w *workstations) client(i int, tenant Tenant) (*licenseclient.Client, erro
 	})
 }
 
-// start starts n workstations, evenly over one pause between heartbeats. They run until ctx ends.
-func (w *workstations) start(ctx context.Context, n int) error {
+// start starts n workstations, evenly over a time. They run until ctx ends.
+func (w *workstations) start(ctx context.Context, n int, within time.Duration) error {
 	var client *licenseclient.Client
 	begin := time.Now()
 	for i := range n {
-		err := pause(ctx, time.Until(begin.Add(w.beat*time.Duration(i)/time.Duration(n))))
+		err := pause(ctx, time.Until(begin.Add(within*time.Duration(i)/time.Duration(n))))
 		if err == nil && (client == nil || !w.wiring.shared) {
 			client, err = w.client(i, w.tenant)
 		}
@@ -91,6 +121,9 @@ func (w *workstations) start(ctx context.Context, n int) error {
 	}
 	return nil
 }
+
+// stirring is the time within which they all become restless. All at once, they would saturate this process.
+func (w *workstations) stirring() time.Duration { return w.beat / 10 }
 
 func (w *workstations) ttl() time.Duration { return max(3*w.beat, core.MinTTL) }
 
@@ -107,16 +140,17 @@ func (w *workstations) work(ctx context.Context, client *licenseclient.Client, u
 		return
 	}
 	w.seated.Add(1)
-	for err == nil {
-		done := make(chan struct{})
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(w.beat - rand.N(w.beat/5)):
-		case done = <-w.extra:
+	for restless := false; err == nil; {
+		if !restless {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(w.beat - rand.N(w.beat/5)):
+			case <-w.restless:
+				restless = pause(ctx, rand.N(w.stirring())) == nil
+			}
 		}
 		alive, cancel := context.WithDeadline(ctx, confirmed.Add(w.ttl()))
-		w.waiting.Add(1)
 		sent := time.Now()
 		if err = lease.Heartbeat(alive); err == nil {
 			confirmed = sent
@@ -124,9 +158,7 @@ func (w *workstations) work(ctx context.Context, client *licenseclient.Client, u
 		} else if ctx.Err() == nil {
 			w.lost.Add(1)
 		}
-		w.waiting.Add(-1)
 		cancel()
-		close(done)
 	}
 }
 
@@ -143,18 +175,18 @@ func (w *workstations) visit(ctx context.Context, tenant Tenant, client *license
 	v, begin := &visits{}, time.Now()
 	var all sync.WaitGroup
 	for i := 0; i <= int(length/every) && pause(ctx, time.Until(begin.Add(every*time.Duration(i)))) == nil; i++ {
-		all.Go(func() {
-			took, err := w.visitOnce(ctx, i, tenant, client)
-			v.mu.Lock()
-			defer v.mu.Unlock()
-			if v.millis = append(v.millis, took.Seconds()*1000); err != nil {
-				v.failed++
-			}
-		})
+		all.Go(func() { v.add(w.visitOnce(ctx, i, tenant, client)) })
 	}
 	all.Wait()
-	slices.Sort(v.millis)
 	return v
+}
+
+func (v *visits) add(took time.Duration, err error) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.millis = append(v.millis, took.Seconds()*1000); err != nil {
+		v.failed++
+	}
 }
 
 // visitOnce returns how long the checkout took.
@@ -176,6 +208,7 @@ func (w *workstations) visitOnce(ctx context.Context, i int, tenant Tenant, clie
 
 // note adds the figures of the visits, with their names beginning with who.
 func (v *visits) note(who string, figures map[string]float64) {
+	slices.Sort(v.millis)
 	if last := len(v.millis) - 1; last >= 0 {
 		figures[who+"_p99_ms"], figures[who+"_longest_ms"], figures[who+"_failed"] = v.millis[last*99/100], v.millis[last], v.failed
 	}

@@ -132,7 +132,7 @@ floor's lone caller, who waits for one sync and one round trip.`,
 	}
 	cmd.Flags().SortFlags = false
 	addBenchFlags(cmd.Flags(), &cfg, &flags)
-	cmd.AddCommand(newBenchCompareCommand(), newBenchScaleCommand(), newEchoServerCommand(), newFloorServerCommand(), newTLSServerCommand())
+	cmd.AddCommand(newBenchCompareCommand(), newBenchScaleCommand(), newEchoServerCommand(), newFloorServerCommand(), newTLSServerCommand(), newThrottleCommand())
 	return cmd
 }
 
@@ -192,10 +192,11 @@ func addBenchFlags(fs *pflag.FlagSet, cfg *bench.Config, flags *benchFlags) {
 	fs.IntVar(&cfg.Sizes.SteadyTenants, "steady-tenants", cfg.Sizes.SteadyTenants, "larger number of tenants in scenario steady")
 	fs.DurationVar(&cfg.Sizes.Fleet, "fleet", cfg.Sizes.Fleet, "duration of each size of scenario fleet")
 	fs.IntVar(&cfg.Sizes.FleetLeases, "fleet-leases", cfg.Sizes.FleetLeases, "smaller number of live leases in scenario fleet; a tenant has 100")
-	fs.IntVar(&cfg.Sizes.Connected, "connected", cfg.Sizes.Connected, "number of workstations in scenarios connections and surge")
-	fs.DurationVar(&cfg.Sizes.Beat, "beat", cfg.Sizes.Beat, "longest pause between their heartbeats, in place of 100s; their idle timeout is scaled with it")
-	fs.IntVar(&cfg.Sizes.Node.Files, "node-files", 0, "number of files that each node may open in those scenarios (default: as many as this process)")
+	fs.IntVar(&cfg.Sizes.Connected, "connected", cfg.Sizes.Connected, "number of workstations in scenarios connections and balanced, and at most in rush")
+	fs.DurationVar(&cfg.Sizes.Beat, "beat", cfg.Sizes.Beat, "longest pause between a workstation's heartbeats, in place of 100s; its idle timeout and the scenario's length are scaled with it")
+	fs.IntVar(&cfg.Sizes.Node.Files, "node-files", 0, "number of files that each node may open in scenarios with workstations (default: as many as this process)")
 	fs.IntVar(&cfg.Sizes.Node.MemoryMiB, "node-memory", 0, "GOMEMLIMIT of each node in those scenarios, in MiB (default: the server's)")
+	fs.Float64Var(&cfg.Sizes.NodeCores, "node-cores", cfg.Sizes.NodeCores, "share of a core that a throttled node gets; 0 for no limit")
 	fs.IntVar(&cfg.Sizes.Workstations, "workstations", cfg.Sizes.Workstations, "number of workstations in scenario monday, each with a key of its own")
 	fs.IntVar(&cfg.Sizes.Products, "products", cfg.Sizes.Products, "number of products in scenario monday")
 	fs.IntVar(&cfg.Sizes.SignOns, "sign-ons", cfg.Sizes.SignOns, "number of single sign-ons at once in scenario monday")
@@ -209,8 +210,11 @@ var benchSizes = map[string]string{
 	"kills": "kills", "moves": "moves", "moved-leases": "moves", "idle": "idle", "elections": "elections",
 	"steady": "steady", "steady-tenants": "steady", "fleet": "fleet", "fleet-leases": "fleet",
 	"workstations": "monday", "products": "monday", "sign-ons": "monday", "morning": "monday",
-	"connected": "connections or surge", "beat": "connections or surge", "node-files": "connections or surge", "node-memory": "connections or surge",
+	"connected": "connections or rush or balanced", "beat": withWorkstations, "node-files": withWorkstations, "node-memory": withWorkstations,
+	"node-cores": strings.TrimPrefix(withWorkstations, "connections or "),
 }
+
+var withWorkstations = strings.Join(bench.WorkstationScenarios, " or ")
 
 // checkBenchFlags returns an error for flags that would have no effect.
 func checkBenchFlags(fs *pflag.FlagSet, scenarios []string) error {

@@ -3,6 +3,9 @@
 package benchcmd
 
 import (
+	"os/signal"
+	"slices"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -68,5 +71,29 @@ func newTLSServerCommand() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&addr, "http", "127.0.0.1:0", "listen address")
 	cmd.Flags().StringVar(&dir, "cert-dir", "", "a node's folder from 'cert create-node'")
+	return cmd
+}
+
+// newThrottleCommand returns the command that limits the nodes' processor time in the scenarios of overload.
+func newThrottleCommand() *cobra.Command {
+	var cores float64
+	var pids []int
+	cmd := &cobra.Command{
+		Use:    "throttle",
+		Short:  "Limit the processor time of the nodes that bench has started",
+		Hidden: true,
+		Args:   cmdutil.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if cores <= 0 || len(pids) == 0 || slices.Min(pids) < 1 {
+				return cmdutil.Usagef("want --cores above 0, and the --pid of each node")
+			}
+			ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGINT, syscall.SIGTERM)
+			defer stop()
+			bench.Throttle(ctx, cores, pids)
+			return nil
+		},
+	}
+	cmd.Flags().Float64Var(&cores, "cores", 0, "share of a core for each")
+	cmd.Flags().IntSliceVar(&pids, "pid", nil, "process of a node")
 	return cmd
 }
