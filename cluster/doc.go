@@ -62,6 +62,7 @@
 //
 //	pulse.go            the tick that drives all groups' heartbeats and checks
 //	election.go         election timeouts; local.go has those of nodes in one process
+//	starvation.go       longer timeouts while a node is short of processor time; lease.go keeps its leaders in office
 //	fitness.go          handicaps: why a replica should not lead
 //	clock.go, speed.go  two handicaps: a wrong clock, and a slow or stuck disk
 //	handover.go         passing leadership to a fitter replica
@@ -97,6 +98,7 @@
 //
 //  1. electionTransport (transport_election.go). A request for a vote waits until the entry that it names is durable.
 //     A slow voter is asked again while the election lasts. A node whose disk is stuck sends no heartbeats or pre-votes.
+//     After a pause of this process, pre-votes wait for the leader to be heard.
 //  2. sharedTransport (transport_shared.go). Pipelined entries of all groups take one connection to each follower,
 //     with layer 4's limit on the commit index. Raft gets incoming calls from here, and vouch.go holds back their answers.
 //  3. leaderTransport (transport_leader.go). If a heartbeat's answer is late and the voter has answered recently, Raft is

@@ -21,8 +21,9 @@ const (
 // elections counts the terms that a replica has seen begin since it last knew a leader. Terms don't advance
 // without a majority, or while disks are paused, so neither makes the next election slower.
 type elections struct {
-	term  uint64 // at the last look; only used by the pulse
-	begun atomic.Int32
+	term    uint64        // at the last look; only used by the pulse
+	starved time.Duration // starvation's timeout, likewise
+	begun   atomic.Int32
 }
 
 // note looks at the replica's term, and reports whether the count has changed.
@@ -46,17 +47,23 @@ func doubled(timeout time.Duration, times int) time.Duration {
 	return timeout
 }
 
+// timeout returns the replica's election timeout, which is longer while a node is starved.
+func (g *group) timeout() time.Duration {
+	return max(g.node.electionTimeout(g.id), g.node.starved.timeout())
+}
+
 // pace sets Raft's timeouts for the replica's role, and for the elections that have failed.
 func (g *group) pace() {
 	g.tune(func(rc *raft.ReloadableConfig) {
-		timeout, begun := g.node.electionTimeout(g.id), int(g.elections.begun.Load())
 		if g.raft.State() == raft.Leader {
+			timeout := g.node.electionTimeout(g.id) // it paces the heartbeats, so starvation doesn't stretch it
 			rc.HeartbeatTimeout, rc.ElectionTimeout = leaderStretch*timeout, leaderStretch*timeout
 			if write, _ := g.node.fit.disk.speed(); write >= slowWrite {
 				rc.HeartbeatTimeout = slowLeaderStretch * timeout
 			}
 			return
 		}
+		timeout, begun := g.timeout(), int(g.elections.begun.Load())
 		// A voter waits for the election in progress. A candidate has read its timeout already, so this one is for the next.
 		rc.HeartbeatTimeout, rc.ElectionTimeout = doubled(timeout, begun-1), doubled(timeout, begun)
 		if begun > 0 {
@@ -65,8 +72,12 @@ func (g *group) pace() {
 	})
 }
 
-// noteElections paces the replica if an election has begun or ended. Only the pulse may call it.
+// noteElections paces the replica if an election has begun or ended, or its timeout has changed. Only the pulse may call it.
 func (g *group) noteElections() {
+	if starved := g.node.starved.timeout(); starved != g.elections.starved {
+		g.elections.starved = starved
+		g.pace()
+	}
 	_, leader := g.raft.LeaderWithID()
 	switch {
 	case !g.elections.note(g.raft.CurrentTerm(), leader != ""):

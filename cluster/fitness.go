@@ -63,7 +63,7 @@ func newFitness(n *Node) *Fitness {
 	f := &Fitness{node: n, urgent: make(chan struct{}, 1), slowAt: map[string]time.Time{}}
 	f.clock.limit = n.cfg.Tuning.MaxClockOffset
 	f.disk.overdue = max(overdueWrite, 2*n.cfg.Tuning.ElectionTimeout)
-	f.disk.waiting = func() time.Duration { return n.logs.Waiting() }
+	f.disk.waiting = func() time.Duration { return max(0, n.logs.Waiting()-writeTurns*n.starved.delay()) }
 	return f
 }
 
@@ -189,6 +189,9 @@ func (f *Fitness) beat(now time.Time) {
 	f.second = now
 	if f.disk.endSecond(f.speeds()) {
 		f.node.background.Go(func() { _ = f.node.logs.Probe() }) // on an error, the node has been told
+	}
+	if f.disk.suspected() {
+		f.node.background.Go(f.disk.sampleProcessor)
 	}
 }
 

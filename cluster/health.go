@@ -71,7 +71,7 @@ func (n *Node) findCutRoute(ctx context.Context) error {
 // have given it up, too, if it were down.
 func (n *Node) outOfReach(node string) bool {
 	p := n.peerByID(node)
-	return p != nil && p.failingFor() > leaderStretch*n.cfg.Tuning.ElectionTimeout
+	return p != nil && p.failingFor() > leaderStretch*max(n.cfg.Tuning.ElectionTimeout, n.starved.timeout())
 }
 
 // Unreached returns the last error in calling a node that runs, as far as gossip knows; nil: all of them answer. It

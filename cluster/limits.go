@@ -40,6 +40,9 @@ const (
 	answerPatience = 20 * time.Millisecond
 	// heartbeatsInFlight bounds the unanswered heartbeats to a voter.
 	heartbeatsInFlight = 3
+	// pooledConnections is how many of a group's connections to a peer are kept: enough for Raft's heartbeats, those of
+	// confirm, and one other call. When answers are late, all are in use, and each one beyond would cost a handshake.
+	pooledConnections = 2*heartbeatsInFlight + 1
 	// directoryStretch stretches the directory's election timeouts.
 	directoryStretch = 2
 	// confirmPatience is how long a leader waits for the voters to confirm it.

@@ -105,6 +105,7 @@ type Node struct {
 	crowded    atomic.Bool // as it tells the others
 	clock      *clock
 	fit        *Fitness
+	starved    starvation
 	space      Disk
 	damage     Damage
 	past       past
@@ -253,7 +254,7 @@ func (n *Node) openPort() error {
 	n.port = &port{
 		node: n.cfg.NodeID, listener: listener, tlsServer: n.cfg.TLSServer, tlsClient: clientTLS(n.cfg.TLSClient),
 		clusterID: n.ClusterID, logger: n.log, forward: n.serveForward, connect: n.cfg.Tuning.Dial,
-		patience: 2 * n.cfg.Tuning.ElectionTimeout, groups: map[GroupID]*raftStream{}, conns: map[net.Conn]*tls.Conn{},
+		patience: 2 * n.cfg.Tuning.ElectionTimeout, starved: &n.starved, groups: map[GroupID]*raftStream{}, conns: map[net.Conn]*tls.Conn{},
 	}
 	proofs := joinProofs(n.cfg.Keys.JoinTokens)
 	n.port.proofs.Store(&proofs)
@@ -374,7 +375,7 @@ func (n *Node) LeaderOf(id GroupID) string {
 		}
 		// Raft does not notice a silent leader while it installs a snapshot.
 		if _, leader := g.raft.LeaderWithID(); leader != raft.ServerID(n.cfg.NodeID) && leader != "" &&
-			time.Since(g.raft.LastContact()) < leaderStretch*n.electionTimeout(id) {
+			time.Since(g.raft.LastContact()) < leaderStretch*g.timeout() {
 			return string(leader)
 		}
 		if !g.arriving.Load() && g.stays() {

@@ -51,6 +51,7 @@ const (
 	methodOffer      method = 23 // size u64 → OK if there is disk space for such a snapshot
 	methodRebuild    method = 24 // → control message of a Rebuild of the callee's replica
 	methodDemote     method = 25 // id of a node → control message of a Rebuild; empty: its replica has no vote
+	methodStarved    method = 26 // one way: milliseconds that the caller waits for a processor, u32
 )
 
 // sentWraps is the age of a connection at which sent starts over: 49.7 days.

@@ -20,6 +20,7 @@ func testPort(t *testing.T, token, cluster string, serve func(net.Conn, time.Tim
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	p := &port{
+		starved:  new(starvation),
 		listener: l, clusterID: func() string { return cluster }, logger: slog.Default(), forward: serve,
 		connect: func(addr string, timeout time.Duration) (net.Conn, error) {
 			return net.DialTimeout("tcp", addr, timeout)

@@ -78,7 +78,7 @@ func (s *raftStream) dial(address raft.ServerAddress, timeout time.Duration) (ne
 	if err != nil {
 		return nil, err
 	}
-	_ = conn.SetDeadline(time.Now().Add(max(timeout, s.port.patience)))
+	_ = conn.SetDeadline(time.Now().Add(s.port.handshakeTime(timeout)))
 	if err := s.compareWith(node, conn); err != nil {
 		conn.Close()
 		return nil, fmt.Errorf("greet %s: %w", addr, err)

@@ -28,14 +28,16 @@ func (n *Node) pulse() {
 			n.log.Warn("this process did not run for a while", "pause", pause.Round(time.Millisecond).String())
 			n.resignAll() // leases get a fresh start: nobody could renew them
 		}
+		if news := n.starved.beat(now, pause-every, every); news != nil {
+			tellStarvation(n.ctx, n.alivePeers(), news)
+		}
 		n.fit.beat(now)
 		if n.Format() >= n.cfg.OldestFormat {
 			n.stable.Share()
 		}
 		n.metrics.late(pause - every)
 		if late.often(now, pause-every > n.cfg.Tuning.ElectionTimeout/2) {
-			n.log.Warn("this process often gets CPU time too late, which can cost groups their leaders: give it more, or set a longer --election-timeout on all nodes",
-				"election_timeout", n.cfg.Tuning.ElectionTimeout.String())
+			n.log.Warn("this process often gets CPU time too late, which slows requests and failovers: give it more")
 		}
 		n.ticked.Store(int64(now.Sub(n.began)))
 		for _, g := range n.localGroups() {

@@ -110,7 +110,7 @@ func (g *group) confirm() error {
 			answers <- err == nil && reply.Success
 		}()
 	}
-	patience := time.NewTimer(confirmPatience)
+	patience := time.NewTimer(confirmPatience + g.node.starved.timeout())
 	defer patience.Stop()
 	for range voters {
 		select {

@@ -42,6 +42,8 @@ func (n *Node) serveForward(conn net.Conn, began time.Time) {
 		if id == 0 {
 			if m == methodAnnounce {
 				n.heard(payload, max(0, onWay))
+			} else if m == methodStarved {
+				n.starved.hear(payload)
 			}
 			continue
 		}

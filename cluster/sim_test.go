@@ -129,7 +129,7 @@ func (s *sim) open(name string) *simNode {
 	n.logs, err = openLogStore("log", s.logs[name], 64<<10, n.fail)
 	require.NoError(s.t, err)
 	n.port = &port{
-		node: cfg.NodeID, listener: simListener{sn}, clusterID: n.ClusterID, logger: n.log, forward: n.serveForward,
+		node: cfg.NodeID, listener: simListener{sn}, clusterID: n.ClusterID, logger: n.log, forward: n.serveForward, starved: &n.starved,
 		connect: func(addr string, _ time.Duration) (net.Conn, error) { return s.dial(sn, addr) },
 		groups:  map[GroupID]*raftStream{}, conns: map[net.Conn]*tls.Conn{},
 	}

@@ -19,6 +19,8 @@ const (
 	// stallShare of a second's longest write counts if that is more than the mean: a throttled volume
 	// lets many writes through at once, and then none.
 	stallShare = 10
+	// writeTurns is how often a write may wait for a processor: after it has written, and after it has synced.
+	writeTurns = 2
 	// overdueWrite is the least time after which a write that has not returned is overdue.
 	overdueWrite = time.Second
 	// overdueEcho is how long such a write still counts once it has returned. A pause of all disks doesn't end
@@ -40,6 +42,10 @@ type diskGuard struct {
 	count          int           // of this second's writes
 	total, longest time.Duration // of this second's writes
 	write          time.Duration // what a write took in the last second that had one
+	suspect        bool          // the last second's writes seemed slow
+	samples        int           // of this second's waits for a processor
+	sampled        time.Duration // their sum
+	turn           time.Duration // the mean wait in the last second that had a sample
 	streak         int           // slow seconds in a row
 	slowUntil      time.Time
 	slowAs         time.Duration // the write that slowUntil is for
@@ -58,15 +64,47 @@ func (d *diskGuard) wrote(took time.Duration) {
 	}
 }
 
+// suspected reports whether the coming second needs sampleProcessor.
+func (d *diskGuard) suspected() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.suspect
+}
+
+// sampleProcessor measures for a second how late a goroutine goes on after a wait that involves no disk. The
+// pulse can't tell: it keeps step with a container's quota, which is renewed every 100 ms too.
+func (d *diskGuard) sampleProcessor() {
+	for began := time.Now(); time.Since(began) < time.Second; {
+		due := time.Now().Add(slowWrite)
+		time.Sleep(slowWrite)
+		d.queued(queuedSince(due))
+	}
+}
+
+// queued notes a wait for a processor.
+func (d *diskGuard) queued(took time.Duration) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.samples++
+	d.sampled += took
+}
+
 // endSecond judges the writes since the last call against the other nodes' speeds. It reports whether the disk
 // is under suspicion and was idle, so that it needs a write to be judged by.
 func (d *diskGuard) endSecond(others []time.Duration) (probe bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.count == 0 {
-		return d.streak > 0
+	if d.samples > 0 {
+		d.turn, d.sampled, d.samples = d.sampled/time.Duration(d.samples), 0, 0
+	} else if !d.suspect {
+		d.turn = 0
 	}
-	d.write = max(d.total/time.Duration(d.count), d.longest/stallShare)
+	if d.count == 0 {
+		d.suspect = d.streak > 0
+		return d.suspect
+	}
+	took := max(d.total/time.Duration(d.count), d.longest/stallShare)
+	d.write, d.suspect = max(0, took-writeTurns*d.turn), took >= slowWrite
 	d.count, d.total, d.longest = 0, 0, 0
 	slices.Sort(others)
 	halfAreFaster := len(others) > 0 && slowFactor*others[(len(others)-1)/2] <= d.write

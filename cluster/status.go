@@ -75,7 +75,7 @@ func (n *Node) news(now time.Time) (groups []*group) {
 
 // confirmed returns those of the groups whose leadership by this node was just confirmed.
 func (n *Node) confirmed(groups []*group) (all []announced) {
-	ctx, cancel := context.WithTimeout(n.ctx, TickInterval)
+	ctx, cancel := context.WithTimeout(n.ctx, TickInterval+n.starved.timeout())
 	defer cancel()
 	var mu sync.Mutex
 	var wg sync.WaitGroup

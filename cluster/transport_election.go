@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"errors"
+	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -10,11 +12,21 @@ import (
 // waits for them as long as their election lasts, and keeps a node whose disk is stuck from holding or seeking office.
 type electionTransport struct {
 	sharedTransport
-	stuck     func() bool
-	campaigns func(term uint64) bool
+	stuck   func() bool
+	starved *starvation
+	raft    *atomic.Pointer[raft.Raft] // nil until it has started
 }
 
-var errStuck = errors.New("this node's disk is stuck")
+// campaigns reports whether the replica is a candidate in a term.
+func (t electionTransport) campaigns(term uint64) bool {
+	r := t.raft.Load()
+	return r != nil && r.State() == raft.Candidate && r.CurrentTerm() == term
+}
+
+var (
+	errStuck       = errors.New("this node's disk is stuck")
+	errNoCandidate = errors.New("the replica is no candidate any more")
+)
 
 // AppendEntries implements raft.Transport. Followers that get no heartbeats elect another leader. A handover would
 // need Raft's main goroutine, which may be waiting for the disk.
@@ -25,10 +37,16 @@ func (t electionTransport) AppendEntries(id raft.ServerID, target raft.ServerAdd
 	return t.sharedTransport.AppendEntries(id, target, args, resp)
 }
 
-// RequestPreVote implements raft.WithPreVote.
+// RequestPreVote implements raft.WithPreVote. Raft's timer also counts the time in which this process didn't run, so
+// the leader first gets its chance to be heard.
 func (t electionTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	if t.stuck() {
 		return errStuck
+	}
+	for r := t.raft.Load(); r != nil && time.Since(r.LastContact()) < t.starved.excuse(); time.Sleep(answerPatience) {
+		if !t.campaigns(args.Term - 1) { // it asks for the next term
+			return errNoCandidate
+		}
 	}
 	return t.sharedTransport.RequestPreVote(id, target, args, resp)
 }

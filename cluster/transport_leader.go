@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -17,7 +18,7 @@ import (
 // is sent further heartbeats before it has answered the last one.
 type leaderTransport struct {
 	cappedTransport
-	patience  time.Duration
+	patience  func() time.Duration
 	transfers *transfers
 	maySend   func(to string, r *snapshotReader) error
 
@@ -27,7 +28,8 @@ type leaderTransport struct {
 
 // voterAnswers tracks a voter's answers to heartbeats in one term.
 type voterAnswers struct {
-	term uint64
+	term     uint64
+	returned atomic.Pointer[time.Time] // when Raft last got the result of a heartbeat
 
 	mu      sync.Mutex
 	waiting int       // unanswered heartbeats; mu
@@ -50,7 +52,8 @@ func (t *leaderTransport) AppendEntries(id raft.ServerID, target raft.ServerAddr
 	if v == nil { // Raft is about to end this term's replication
 		return t.heartbeat(id, target, args, resp)
 	}
-	room, refusal := v.begin(t.patience)
+	defer func() { v.returned.Store(new(time.Now())) }()
+	room, refusal := v.begin(t.patience())
 	if refusal != nil {
 		*resp = *refusal
 		return nil
@@ -79,7 +82,7 @@ func (t *leaderTransport) AppendEntries(id raft.ServerID, target raft.ServerAddr
 	case <-wait.C:
 	}
 	switch {
-	case v.since() < t.patience:
+	case v.since() < t.patience():
 		*resp = raft.AppendEntriesResponse{Term: args.Term, Success: true}
 		return nil
 	case !room:
@@ -123,6 +126,18 @@ func (t *leaderTransport) voter(id raft.ServerID, term uint64) *voterAnswers {
 		return nil
 	}
 	return v
+}
+
+// owesResult reports whether a voter that counts as heard has had no heartbeat's result since a time. One voter is left out.
+func (t *leaderTransport) owesResult(since time.Time, except raft.ServerID) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for id, v := range t.voters {
+		if at := v.returned.Load(); id != except && v.since() < t.patience() && (at == nil || at.Before(since)) {
+			return true
+		}
+	}
+	return false
 }
 
 // begin reports whether another heartbeat may be sent, or returns the voter's refusal. After

@@ -82,7 +82,7 @@ func (s *sim) voterLine() voterLine {
 	near, stream := open("n1")
 	far, _ := open("n2")
 	l := voterLine{&leaderTransport{
-		cappedTransport: cappedTransport{near, &raftlog.Log{}, always, nil, nil, &stream.doubts}, patience: time.Second, transfers: new(transfers), voters: map[raft.ServerID]*voterAnswers{},
+		cappedTransport: cappedTransport{near, &raftlog.Log{}, always, nil, nil, &stream.doubts}, patience: func() time.Duration { return time.Second }, transfers: new(transfers), voters: map[raft.ServerID]*voterAnswers{},
 	}, make(chan raft.RPC, 9)}
 	go func() {
 		for {

@@ -1,0 +1,43 @@
+package cluster
+
+import (
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+)
+
+// leaseGuard keeps a leader in office whose own process was held up. Raft steps down unless a majority has answered within
+// LeaderLeaseTimeout, which can neither be changed nor exceed a follower's timeout. After a pause, that check runs before the
+// heartbeats do. But it logs each silent voter before it looks at the next, so the logger can let the heartbeats go first.
+// Safety doesn't rest on that check (see leaderTransport).
+type leaseGuard struct {
+	hclog.Logger
+	leader  *leaderTransport
+	lease   time.Duration
+	starved *starvation
+}
+
+// Warn implements hclog.Logger.
+func (l leaseGuard) Warn(msg string, args ...any) {
+	l.Logger.Warn(msg, args...)
+	l.awaitHeartbeats(msg, args)
+}
+
+// Debug implements hclog.Logger. Raft uses it after a longer silence.
+func (l leaseGuard) Debug(msg string, args ...any) {
+	l.Logger.Debug(msg, args...)
+	l.awaitHeartbeats(msg, args)
+}
+
+// awaitHeartbeats returns once Raft has fresh results of its heartbeats to the voters that a message doesn't call silent.
+func (l leaseGuard) awaitHeartbeats(msg string, args []any) {
+	if msg != "failed to contact" || len(args) < 2 {
+		return
+	}
+	silent, _ := args[1].(raft.ServerID)
+	began, excuse := time.Now(), l.starved.excuse()
+	for time.Since(began) < excuse && l.leader.owesResult(began.Add(-l.lease), silent) {
+		time.Sleep(answerPatience)
+	}
+}
