@@ -10,8 +10,9 @@ use crate::promise::lock;
 use crate::route::{Base, is_loopback_name};
 use crate::socket::{CONNECT_TIMEOUT, Socket, left};
 
-/// How long an address has before the next is tried beside it (RFC 8305, 5). It includes the TLS
-/// handshake, because the system of a frozen node still accepts connections.
+/// How long an address has before the next is tried beside it (RFC 8305, 5). It doesn't apply to
+/// the TLS handshake: a node that is short of processor time lets that wait, and a second one would
+/// add to the shortage. A frozen node costs one attempt.
 const HEAD_START: Duration = Duration::from_millis(500);
 const MOST_FAILED: usize = 256;
 
@@ -36,12 +37,6 @@ pub(crate) fn resolve(peer: &Base, deadline: Instant) -> io::Result<Vec<SocketAd
 #[derive(Default)]
 pub(crate) struct Addresses(Mutex<Vec<SocketAddr>>);
 
-/// What came of trying one address.
-enum Tried<T> {
-    Unreached(io::Error),
-    Greeted(io::Result<T>),
-}
-
 impl Addresses {
     /// Has all other addresses of its name tried before this one.
     pub fn put_last(&self, address: SocketAddr) {
@@ -54,12 +49,12 @@ impl Addresses {
     }
 
     /// Returns the first connection on which `greet` succeeds. Each address is tried once the one
-    /// before has failed or had its head start.
-    pub fn connect<T: Send + 'static>(
+    /// before has failed or had its head start, and one is greeted at a time.
+    pub fn connect<T>(
         &self,
         mut addresses: Vec<SocketAddr>,
         deadline: Instant,
-        greet: impl FnOnce(Socket) -> io::Result<T> + Clone + Send + 'static,
+        mut greet: impl FnMut(Socket) -> io::Result<T>,
     ) -> io::Result<T> {
         let failed = lock(&self.0).clone();
         addresses.sort_by_key(|address| failed.iter().position(|other| other == address));
@@ -72,25 +67,23 @@ impl Addresses {
                 break;
             };
             if let Some(address) = untried.next() {
-                let (tell, greet) = (tell.clone(), greet.clone());
+                let tell = tell.clone();
                 spawn("cloudlicenses-connect", move || {
-                    let tried = Socket::connect(address, deadline)
-                        .map_or_else(Tried::Unreached, |socket| Tried::Greeted(greet(socket)));
-                    let _ = tell.send((address, tried));
+                    let _ = tell.send((address, Socket::connect(address, deadline)));
                 })?;
                 under_way.push(address);
             }
-            let Ok((address, tried)) = told.recv_timeout(time.min(HEAD_START)) else {
+            let Ok((address, reached)) = told.recv_timeout(time.min(HEAD_START)) else {
                 under_way.iter().for_each(|slow| self.put_last(*slow));
                 continue;
             };
-            match tried {
-                Tried::Greeted(Ok(connection)) => {
+            match reached.map(&mut greet) {
+                Ok(Ok(connection)) => {
                     lock(&self.0).retain(|other| *other != address);
                     return Ok(connection);
                 }
-                Tried::Greeted(Err(error)) => rebuffed = Some(error),
-                Tried::Unreached(error) => unreached = error,
+                Ok(Err(error)) => rebuffed = Some(error),
+                Err(error) => unreached = error,
             }
             under_way.retain(|other| *other != address);
             self.put_last(address);
@@ -102,7 +95,6 @@ impl Addresses {
 
 #[cfg(test)]
 mod tests {
-    use std::io::Read;
     use std::net::TcpListener;
 
     use super::*;
@@ -119,18 +111,28 @@ mod tests {
     }
 
     #[test]
-    fn frozen_addresses_are_passed_within_one_attempt_and_go_last() {
+    fn a_slow_handshake_is_the_only_one() {
         let (_listeners, all) = listen::<3>();
-        let (addresses, up) = (Addresses::default(), all[2]);
-        let greet = move |mut socket: Socket| {
-            if socket.address != up {
-                socket.read_exact(&mut [0])?;
-            }
+        let mut greeted = Vec::new();
+        let greet = |socket: Socket| {
+            greeted.push(socket.address);
+            std::thread::sleep(2 * HEAD_START);
             Ok(socket.address)
+        };
+        let chosen = Addresses::default().connect(all, Instant::now() + PATIENCE, greet).unwrap();
+        assert_eq!(greeted, [chosen]);
+    }
+
+    #[test]
+    fn addresses_that_are_down_or_frozen_go_last() {
+        let (_listeners, all) = listen::<2>();
+        let (addresses, up) = (Addresses::default(), all[1]);
+        let greet = |socket: Socket| {
+            if socket.address == up { Ok(up) } else { Err(ErrorKind::TimedOut.into()) }
         };
         let name = [&[DOWN], &all[..]].concat();
         assert_eq!(addresses.connect(name, Instant::now() + PATIENCE, greet).unwrap(), up);
-        assert_eq!(*lock(&addresses.0), [DOWN, all[0], all[1]]);
+        assert_eq!(*lock(&addresses.0), [DOWN, all[0]]);
     }
 
     #[test]

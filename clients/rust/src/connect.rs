@@ -148,9 +148,9 @@ impl Dialer {
 
     /// With TLS, the peer's certificate must be for `name`.
     fn direct(&self, peer: &Base, name: &str, deadline: Instant) -> io::Result<Box<dyn Stream>> {
-        let (tls, config, name) = (peer.tls, self.tls.clone(), name.to_owned());
-        self.addresses.connect(resolve(peer, deadline)?, deadline, move |socket| {
-            if tls { encrypt(config, Box::new(socket), &name) } else { Ok(Box::new(socket)) }
+        self.addresses.connect(resolve(peer, deadline)?, deadline, |socket| {
+            let socket: Box<dyn Stream> = Box::new(socket);
+            if peer.tls { encrypt(self.tls.clone(), socket, name) } else { Ok(socket) }
         })
     }
 }
