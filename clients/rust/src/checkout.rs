@@ -5,6 +5,7 @@ use ring::digest::{SHA256, digest};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
+use crate::lost::{Continuation, kind_of};
 use crate::queue::Listener;
 use crate::wire::{Kind, Operation};
 use crate::{Error, JobItem, Place, Result, machine, random};
@@ -156,7 +157,7 @@ impl Checkout {
         if !self.with.is_empty() {
             self.members.insert("with".into(), self.with.iter().map(JobItem::members).collect());
         }
-        Ok(Order {
+        let order = Order {
             with: self.with,
             token: self.members.get("token") == Some(&Value::Bool(true)),
             members: Value::Object(self.members),
@@ -165,7 +166,10 @@ impl Checkout {
             skipped: Arc::default(),
             idempotency_key: self.idempotency_key,
             verified: false,
-        })
+            kind: String::new(),
+            continues: None,
+        };
+        Ok(Order { kind: kind_of(order.product_id(), order.text("user"), order.count()), ..order })
     }
 }
 
@@ -207,6 +211,10 @@ pub(crate) struct Order {
     pub idempotency_key: Option<String>,
     /// Its grants and heartbeats count only with a token that repeats their nonce.
     verified: bool,
+    /// As it was asked for, whichever product is granted.
+    pub kind: String,
+    /// The lost lease that it has claimed, until it is granted.
+    pub continues: Option<Continuation>,
 }
 
 impl Order {
@@ -229,9 +237,24 @@ impl Order {
         self.verified.then(random::nonce)
     }
 
+    /// Returns the caller's idempotency key, or else a new one.
+    pub fn first_key(&self) -> String {
+        let continuing = || self.continues.as_ref()?.key();
+        self.idempotency_key.clone().or_else(continuing).unwrap_or_else(random::uuid)
+    }
+
+    /// Returns whether it is asked for once more after `error`, under another first key.
+    pub fn falls_back(&mut self, error: &Error) -> bool {
+        self.continues.as_mut().is_some_and(|lost| lost.falls_back(error))
+    }
+
     pub fn operation(&self, key: String) -> Operation {
-        let operation = Operation::new(Kind::Checkout, self.members.to_string());
-        Operation { idempotency_key: Some(key), ..operation.with_nonce(self.nonce()) }
+        self.asking(Kind::Checkout, &self.members, key)
+    }
+
+    fn asking(&self, kind: Kind, members: &Value, key: String) -> Operation {
+        let operation = Operation::new(kind, members.to_string()).with_nonce(self.nonce());
+        Operation { idempotency_key: Some(key), lease_kind: self.kind.clone(), ..operation }
     }
 
     /// Returns the checkout that takes only committed seats, and overage that is paid for.
@@ -247,8 +270,7 @@ impl Order {
         if let Some(id) = ticket_id {
             members["ticket_id"] = id.into();
         }
-        let operation = Operation::new(Kind::Wait, members.to_string()).with_nonce(self.nonce());
-        Operation { idempotency_key: Some(key), wait_seconds, ..operation }
+        Operation { wait_seconds, ..self.asking(Kind::Wait, &members, key) }
     }
 
     /// Returns a member, which is empty if it is not set.

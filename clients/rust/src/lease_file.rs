@@ -1,8 +1,9 @@
 //! The file by which the next program frees the seats of one that crashed.
 //!
-//! It is named `<prefix>-<UUID>.leases`, and has a line `+<lease ID>` for each lease that began and
-//! `-<lease ID>` for each that ended. Its process keeps it locked, and the system frees the lock
-//! however the process ends. Clients in other languages share the folder and the format.
+//! It is named `<prefix>-<UUID>.leases`, and has the lines `+<lease ID>` and `=<kind>` for each
+//! lease that began, and `-<lease ID>` for each that ended. Release 1.1.0 wrote no kinds. Its process
+//! keeps it locked, and the system frees the lock however the process ends. Clients in other
+//! languages share the folder and the format.
 //!
 //! Errors are ignored: without the file, those leases expire.
 
@@ -14,6 +15,7 @@ use std::time::Duration;
 
 use ring::digest::{SHA256, digest};
 
+use crate::lost::LostLeases;
 use crate::{machine, random};
 
 const SUFFIX: &str = ".leases";
@@ -57,6 +59,16 @@ impl Locked {
         Ok(Self { file, path })
     }
 
+    pub fn existing(path: PathBuf) -> io::Result<Self> {
+        let locked = Self::open(path, false)?;
+        // The process that had the lock has just replaced or deleted it.
+        #[cfg(unix)]
+        if std::os::unix::fs::MetadataExt::nlink(&locked.file.metadata()?) == 0 {
+            return Err(io::ErrorKind::NotFound.into());
+        }
+        Ok(locked)
+    }
+
     /// Creates a file that is locked as soon as others can see it under its prefix.
     fn create(dir: &Path, prefix: &str) -> io::Result<Self> {
         create_folder(dir)?;
@@ -73,6 +85,17 @@ impl Locked {
         Ok(Self { path, ..new })
     }
 
+    fn rewrite(&mut self, text: &str) {
+        let _ = self.file.set_len(0).and_then(|()| self.file.rewind());
+        let _ = self.file.write_all(text.as_bytes());
+    }
+
+    /// Closing alone would leave the lock to the child of a fork.
+    pub fn unlock(self) {
+        #[cfg(unix)]
+        let _ = rustix::fs::flock(&self.file, rustix::fs::FlockOperation::Unlock);
+    }
+
     pub fn discard(self) {
         let removed = fs::remove_file(&self.path);
         drop(self.file);
@@ -83,24 +106,49 @@ impl Locked {
     }
 }
 
-/// Lease IDs, and the order in which they came.
+/// Lease IDs, each with its place in the order in which they came, and its kind.
 #[derive(Default)]
 struct Live {
-    places: HashMap<String, u64>,
+    places: HashMap<String, (u64, String)>,
     count: u64,
 }
 
 impl Live {
-    fn add(&mut self, id: &str) {
-        self.count += 1;
-        self.places.insert(id.to_owned(), self.count);
+    /// A lease without a line for its kind gets an empty one.
+    fn read(text: &str) -> Self {
+        let (mut live, mut previous) = (Self::default(), None);
+        // A line without its end may be the start of another lease's ID.
+        for line in text.split_inclusive('\n').filter(|line| line.ends_with('\n')) {
+            let parts = line.trim().split_at_checked(1);
+            match (previous, parts) {
+                (_, Some(("+", id))) => live.add(id, ""),
+                (Some(("+", id)), Some(("=", kind))) => live.add(id, kind),
+                (_, Some(("-", id))) => drop(live.places.remove(id)),
+                _ => {}
+            }
+            previous = parts;
+        }
+        live
     }
 
-    fn in_order(&self) -> Vec<String> {
-        let mut ids: Vec<_> = self.places.keys().cloned().collect();
-        ids.sort_by_cached_key(|id| self.places[id]);
-        ids
+    fn add(&mut self, id: &str, kind: &str) {
+        self.count += 1;
+        self.places.insert(id.to_owned(), (self.count, kind.to_owned()));
     }
+
+    fn in_order(&self) -> impl Iterator<Item = (&str, &str)> {
+        let mut all: Vec<_> = self.places.iter().collect();
+        all.sort_by_key(|(_, (place, _))| *place);
+        all.into_iter().map(|(id, (_, kind))| (id.as_str(), kind.as_str()))
+    }
+
+    fn ids(&self) -> Vec<String> {
+        self.in_order().map(|(id, _)| id.to_owned()).collect()
+    }
+}
+
+fn lines_of((id, kind): (&str, &str)) -> String {
+    format!("+{id}\n={kind}\n")
 }
 
 pub(crate) struct LeaseFile {
@@ -113,30 +161,32 @@ pub(crate) struct LeaseFile {
     open: Option<Locked>,
     bytes: usize,
     most_bytes: usize,
+    pub lost: LostLeases,
 }
 
 impl LeaseFile {
     pub fn new(dir: Option<PathBuf>, server: &str, api_key: &str, hostname: &str) -> Self {
         let sum = digest(&SHA256, format!("{server}\n{api_key}\n{hostname}").as_bytes());
         let prefix = machine::hex(&sum.as_ref()[..8]) + "-";
-        Self { dir, prefix, live: Live::default(), open: None, bytes: 0, most_bytes: 0 }
+        let lost = LostLeases::new(dir.clone(), prefix.clone());
+        Self { dir, prefix, live: Live::default(), open: None, bytes: 0, most_bytes: 0, lost }
     }
 
     /// Returns the leases that were added and not removed, oldest first.
     pub fn ids(&self) -> Vec<String> {
-        self.live.in_order()
+        self.live.ids()
     }
 
-    pub fn add(&mut self, id: &str) {
+    pub fn add(&mut self, id: &str, kind: &str) {
         if self.live.places.contains_key(id) {
             return;
         }
-        self.live.add(id);
+        self.live.add(id, kind);
         if let (None, Some(dir)) = (&self.open, &self.dir) {
             self.open = Locked::create(dir, &self.prefix).ok();
             self.most_bytes = 0; // so that it also gets the leases for which there was no file
         }
-        self.write(format!("+{id}\n"));
+        self.write(&lines_of((id, kind)));
     }
 
     pub fn remove(&mut self, id: &str) {
@@ -144,7 +194,7 @@ impl LeaseFile {
             return;
         }
         if !self.live.places.is_empty() {
-            self.write(format!("-{id}\n"));
+            self.write(&format!("-{id}\n"));
         } else if let Some(open) = self.open.take() {
             open.discard();
         }
@@ -155,49 +205,52 @@ impl LeaseFile {
         self.open = None;
     }
 
-    fn write(&mut self, mut text: String) {
-        let Some(Locked { file, .. }) = &mut self.open else { return };
+    fn write(&mut self, text: &str) {
+        let Some(open) = &mut self.open else { return };
         self.bytes += text.len();
         if self.bytes > self.most_bytes {
-            text = format!("+{}\n", self.live.in_order().join("\n+"));
+            let text: String = self.live.in_order().map(lines_of).collect();
             (self.bytes, self.most_bytes) = (text.len(), LONG_BYTES.max(2 * text.len()));
-            let _ = file.set_len(0).and_then(|()| file.rewind());
+            open.rewrite(&text);
+        } else {
+            let _ = open.file.write_all(text.as_bytes());
         }
-        let _ = file.write_all(text.as_bytes());
     }
 
-    /// Takes over the files that ended processes left, each with its leases, oldest first.
-    pub fn leftovers(&self) -> Vec<(Locked, Vec<String>)> {
-        let entries = self.dir.iter().flat_map(fs::read_dir).flatten().flatten();
-        entries.filter_map(|entry| self.take_over(&entry)).collect()
+    /// Takes over the files that ended processes left, each with its leases, oldest first. Those
+    /// are lost leases from now on, and `lost` learns of all others.
+    pub fn leftovers(&mut self) -> Vec<(Locked, Vec<String>)> {
+        let mut entries = self.entries();
+        let left = entries.iter().filter_map(|entry| self.take_over(entry)).collect();
+        let is_own = |name: &str| name.starts_with(&self.prefix) && name.ends_with(SUFFIX);
+        // One that is locked or gone may have been taken over by another process meanwhile.
+        if entries.iter().any(|entry| entry.file_name().to_str().is_some_and(is_own)) {
+            entries = self.entries();
+        }
+        self.lost.list(&entries);
+        left
     }
 
-    fn take_over(&self, entry: &fs::DirEntry) -> Option<(Locked, Vec<String>)> {
+    fn entries(&self) -> Vec<fs::DirEntry> {
+        self.dir.iter().flat_map(fs::read_dir).flatten().flatten().collect()
+    }
+
+    fn take_over(&mut self, entry: &fs::DirEntry) -> Option<(Locked, Vec<String>)> {
         let name = entry.file_name().into_string().ok().filter(|name| name.ends_with(SUFFIX))?;
         if !name.starts_with(&self.prefix) {
             if entry.metadata().ok()?.modified().ok()?.elapsed().ok()? > FORGET_AFTER {
-                Locked::open(entry.path(), false).ok()?.discard();
+                Locked::existing(entry.path()).ok()?.discard();
             }
             return None;
         }
-        let mut left = Locked::open(entry.path(), false).ok()?;
-        // A file without a name was not left: its process has just replaced or deleted it.
-        #[cfg(unix)]
-        if std::os::unix::fs::MetadataExt::nlink(&left.file.metadata().ok()?) == 0 {
-            return None;
-        }
+        let mut left = Locked::existing(entry.path()).ok()?;
         let mut bytes = Vec::new();
         left.file.read_to_end(&mut bytes).ok()?;
-        let mut live = Live::default();
-        // A line without its end may be the start of another lease's ID.
-        let text = String::from_utf8_lossy(&bytes);
-        for line in text.split_inclusive('\n').filter(|line| line.ends_with('\n')) {
-            match line.trim().split_at_checked(1) {
-                Some(("+", id)) => live.add(id),
-                Some(("-", id)) => drop(live.places.remove(id)),
-                _ => {}
-            }
-        }
-        Some((left, live.in_order()))
+        let live = Live::read(&String::from_utf8_lossy(&bytes));
+        live.in_order().for_each(|(id, kind)| self.lost.add(kind, id));
+        let ids = live.ids();
+        // The file may stay. With its kinds, it would offer leases again that have been continued.
+        left.rewrite(&ids.iter().map(|id| format!("+{id}\n")).collect::<String>());
+        Some((left, ids))
     }
 }

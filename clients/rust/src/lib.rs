@@ -34,6 +34,7 @@ mod http;
 mod job;
 mod lease;
 mod lease_file;
+mod lost;
 mod machine;
 mod pool;
 mod promise;

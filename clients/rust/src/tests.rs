@@ -269,7 +269,13 @@ fn a_refusal_in_a_batch_reads_like_one_of_a_lone_call() {
     assert_eq!(refusal.retry_after, Some(Duration::from_secs(2)));
 }
 
-struct Folder(PathBuf);
+pub(crate) struct Folder(pub PathBuf);
+
+impl Folder {
+    pub fn new() -> Self {
+        Self(env::temp_dir().join(random::uuid()))
+    }
+}
 
 impl Drop for Folder {
     fn drop(&mut self) {
@@ -279,15 +285,15 @@ impl Drop for Folder {
 
 #[test]
 fn a_lease_file_stays_short_and_is_taken_over_only_when_unlocked() {
-    let folder = Folder(env::temp_dir().join(random::uuid()));
+    let folder = Folder::new();
     let open = |key| LeaseFile::new(Some(folder.0.clone()), "http://acme.localhost", key, "ws");
     let mut file = open(KEY);
-    file.add("lease-9");
+    file.add("lease-9", "tag-1");
     for id in (0..5000).map(|n| format!("short-lived-{n}")) {
-        file.add(&id);
+        file.add(&id, "tag-1");
         file.remove(&id);
     }
-    file.add("lease-10");
+    file.add("lease-10", "tag-2");
     let entry = fs::read_dir(&folder.0).unwrap().next().unwrap().unwrap();
     assert!(entry.metadata().unwrap().len() <= 64 << 10);
     // printf 'http://acme.localhost\nclsk_acme_secret\nws' | sha256sum
@@ -302,7 +308,13 @@ fn a_lease_file_stays_short_and_is_taken_over_only_when_unlocked() {
     let (left, ids) = open(KEY).leftovers().pop().unwrap();
     assert_eq!(ids, ["lease-9", "lease-10"]);
     left.discard();
-    assert_eq!(fs::read_dir(&folder.0).unwrap().count(), 0);
+    let names = fs::read_dir(&folder.0).unwrap().map(|entry| entry.unwrap().file_name());
+    let mut names: Vec<_> = names.collect();
+    names.sort();
+    assert_eq!(
+        names,
+        ["b86d61806799e77f-tag-1-lease-9.lost", "b86d61806799e77f-tag-2-lease-10.lost"]
+    );
 }
 
 /// A live program may replace its file between another's opening and locking of it.
@@ -310,9 +322,9 @@ fn a_lease_file_stays_short_and_is_taken_over_only_when_unlocked() {
 #[test]
 fn a_lease_file_that_has_lost_its_name_is_not_taken_over() {
     use std::os::fd::AsRawFd;
-    let folder = Folder(env::temp_dir().join(random::uuid()));
+    let folder = Folder::new();
     let open = || LeaseFile::new(Some(folder.0.clone()), "http://acme.localhost", KEY, "ws");
-    open().add("lease-1");
+    open().add("lease-1", "tag-1");
     let path = fs::read_dir(&folder.0).unwrap().next().unwrap().unwrap().path();
     let replaced = fs::File::open(&path).unwrap();
     fs::remove_file(&path).unwrap();

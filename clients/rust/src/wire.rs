@@ -37,11 +37,14 @@ pub(crate) struct Operation {
     pub nonce: Option<String>,
     /// How long the server may hold a `Wait` back. It joins the body anew for each attempt.
     pub wait_seconds: u64,
+    /// What the lease file says of a checkout's lease.
+    pub lease_kind: String,
 }
 
 impl Operation {
     pub fn new(kind: Kind, body: String) -> Self {
-        Self { kind, body, idempotency_key: None, nonce: None, wait_seconds: 0 }
+        let lease_kind = String::new();
+        Self { kind, body, idempotency_key: None, nonce: None, wait_seconds: 0, lease_kind }
     }
 
     pub fn with_nonce(mut self, nonce: Option<String>) -> Self {

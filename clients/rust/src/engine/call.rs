@@ -30,6 +30,8 @@ pub(super) struct Call<P> {
     pub sent: Now,
     pub counts_from_first: bool,
     pub alone: bool,
+    /// `Calls::resume` ends the pause before its first attempt.
+    pub held: bool,
     pub stage: Stage,
     /// The end of the pause, or else of the call.
     pub due: Duration,
@@ -50,6 +52,7 @@ impl<P> Call<P> {
             not_before: Duration::ZERO,
             sent: Now::default(),
             counts_from_first: false,
+            held: false,
             stage: Stage::Paused,
             due: Duration::ZERO,
         }

@@ -105,7 +105,7 @@ impl<P> Calls<P> {
         self.last_id
     }
 
-    /// Starts a call that waits until `time` or `resume`.
+    /// Starts a call that waits until `time`, or until `resume` if it is held.
     pub fn start_at(&mut self, call: Call<P>, time: Duration) -> CallId {
         self.last_id += 1;
         self.open.insert(self.last_id, call);
@@ -115,7 +115,7 @@ impl<P> Calls<P> {
 
     pub fn resume(&mut self) {
         let held = |(id, call): (&CallId, &Call<P>)| {
-            (call.stage == Stage::Paused && call.attempts == 0).then_some(*id)
+            (call.held && call.stage == Stage::Paused && call.attempts == 0).then_some(*id)
         };
         for id in self.open.iter().filter_map(held).collect::<Vec<_>>() {
             self.enqueue(id);

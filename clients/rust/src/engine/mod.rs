@@ -9,6 +9,7 @@ mod keys;
 mod link;
 mod returns;
 mod seats;
+mod sweep;
 #[cfg(test)]
 mod tests;
 mod verified;
@@ -24,8 +25,9 @@ use self::calls::{Call, CallId, Calls, Trip};
 use self::clock::Now;
 use self::keys::KeySet;
 pub(crate) use self::link::{Link, spawn};
-use self::returns::{Ending, Sweep};
+use self::returns::Ending;
 use self::seats::Seat;
+use self::sweep::Sweep;
 pub(crate) use self::verified::ServerTime;
 use self::verified::{Rejected, tell_rejected};
 use self::waits::Wait;
@@ -111,8 +113,8 @@ enum Purpose {
     Return(String, Ending),
     /// The return of a grant that does not count.
     Reject(Option<Rejected>),
-    /// A return for the leftover file with this index.
-    Leftover(usize),
+    /// The return of a lease that a dead process left, or that a checkout is about to continue.
+    Leftover(String),
     Keys,
 }
 
@@ -141,9 +143,10 @@ pub(crate) struct Engine {
     next_look: Duration,
     /// The IDs of all borrowed seats that have served a lease.
     served: HashSet<String>,
+    /// The IDs of all leases that have lapsed. Their use goes on, so they are returned as crashed.
+    lapsed: HashSet<String>,
     file: LeaseFile,
-    /// `None` until the first checkout.
-    sweep: Option<Sweep>,
+    sweep: Sweep,
     keys: KeySet,
     /// Callbacks that are due.
     notices: Vec<Notice>,
@@ -168,8 +171,9 @@ impl Engine {
             shares: BTreeMap::new(),
             next_look: Duration::ZERO,
             served: HashSet::new(),
+            lapsed: HashSet::new(),
             file,
-            sweep: None,
+            sweep: Sweep::default(),
             keys: KeySet::default(),
             notices: Vec::new(),
             flushes: Vec::new(),
@@ -271,8 +275,7 @@ impl Engine {
             };
             match call.purpose {
                 Purpose::Checkout { seat, order, caller } => {
-                    self.asking.remove(&seat);
-                    caller.keep(result.map(|answer| self.seat(seat, order, answer)));
+                    self.checked_out(seat, order, caller, result, call.deadline)
                 }
                 Purpose::Wait(wait) => self.waited(wait, result, unknown),
                 Purpose::Leave => {}
@@ -283,7 +286,7 @@ impl Engine {
                     self.returned(&lease_id, result.map(drop), ending)
                 }
                 Purpose::Reject(rejected) => tell_rejected(rejected),
-                Purpose::Leftover(index) => self.swept(index, result.err()),
+                Purpose::Leftover(lease_id) => self.swept(&lease_id, result.err()),
                 Purpose::Keys => self.fetched_keys(result),
             }
         }

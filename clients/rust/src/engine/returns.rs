@@ -3,18 +3,13 @@
 use std::collections::HashSet;
 use std::mem;
 use std::sync::Arc;
-use std::time::Duration;
 
-use super::calls::{Answer, Call};
+use super::calls::Answer;
 use super::{Engine, Purpose, SeatId};
 use crate::lease::View;
-use crate::lease_file::Locked;
 use crate::promise::Promise;
 use crate::wire::{Operation, Reply};
 use crate::{Error, Result};
-
-/// How long the first checkouts wait for the leases that crashed programs left.
-const SWEEP_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How a seat is returned, and who is told how that went.
 #[derive(Default)]
@@ -23,14 +18,6 @@ pub(super) struct Ending {
     caller: Option<Promise<Result<()>>>,
     /// The program has panicked, or never got the seat. Its use goes on with the next checkout.
     crashed: bool,
-}
-
-/// The returning of what crashed programs left.
-pub(super) struct Sweep {
-    until: Duration,
-    /// Each with whether it must stay for another try.
-    files: Vec<(Locked, bool)>,
-    open_calls: usize,
 }
 
 impl Engine {
@@ -109,6 +96,9 @@ impl Engine {
         let Some(seat) = self.unseat(id) else { return };
         seat.view.give_up();
         let lease_id = seat.lease_id().to_owned();
+        if seat.again.is_some() {
+            self.file.remove(&lease_id);
+        }
         let ending = Ending { view: Some(seat.view), ..ending };
         let call = seat.call.and_then(|call| self.calls.get_mut(call).map(|open| (call, open)));
         match (seat.again, call) {
@@ -131,7 +121,8 @@ impl Engine {
     }
 
     fn give_back(&mut self, lease_id: String, ending: Ending) {
-        let operation = Operation::give_back(&lease_id, ending.crashed);
+        let operation =
+            Operation::give_back(&lease_id, ending.crashed || self.lapsed.contains(&lease_id));
         self.calls.start(self.call(operation, Purpose::Return(lease_id, ending)));
     }
 
@@ -144,7 +135,7 @@ impl Engine {
                     || self.asking.values().any(|(_, key)| *key == checkout.idempotency_key);
                 if !wanted {
                     ending.view.iter().for_each(|view| view.replace(&grant));
-                    self.file.add(&grant.lease_id);
+                    self.file.add(&grant.lease_id, &checkout.lease_kind);
                     self.give_back(grant.lease_id, ending);
                 }
             }
@@ -173,47 +164,5 @@ impl Engine {
         if let Some(caller) = caller {
             caller.keep(result);
         }
-    }
-
-    /// Returns until when checkouts have to wait for leftover leases. The first call looks for them.
-    pub(super) fn sweeping_until(&mut self) -> Option<Duration> {
-        if self.sweep.is_none() {
-            let until = self.now.awake + SWEEP_TIMEOUT.min(self.settings.timeout);
-            let mut sweep = Sweep { until, files: Vec::new(), open_calls: 0 };
-            for (file, lease_ids) in self.file.leftovers() {
-                for lease_id in &lease_ids {
-                    let purpose = Purpose::Leftover(sweep.files.len());
-                    self.calls.start(Call::new(
-                        Operation::give_back(lease_id, true),
-                        purpose,
-                        until,
-                    ));
-                }
-                sweep.open_calls += lease_ids.len();
-                if lease_ids.is_empty() {
-                    file.discard();
-                } else {
-                    sweep.files.push((file, false));
-                }
-            }
-            self.sweep = Some(sweep);
-        }
-        self.sweep.as_ref().filter(|sweep| sweep.open_calls > 0).map(|sweep| sweep.until)
-    }
-
-    pub(super) fn swept(&mut self, index: usize, error: Option<Error>) {
-        let Some(sweep) = &mut self.sweep else { return };
-        // After a definite refusal the lease has ended, or the server will let it expire.
-        sweep.files[index].1 |= error.is_some_and(|error| !error.is_definite());
-        sweep.open_calls -= 1;
-        if sweep.open_calls > 0 {
-            return;
-        }
-        for (file, stays) in mem::take(&mut sweep.files) {
-            if !stays {
-                file.discard();
-            }
-        }
-        self.calls.resume();
     }
 }

@@ -99,11 +99,12 @@ impl Engine {
     pub(super) fn check_out(
         &mut self,
         seat: SeatId,
-        order: Order,
+        mut order: Order,
         caller: Promise<Result<Arc<View>>>,
     ) {
-        let chosen_key = order.idempotency_key.clone();
-        let operation = order.operation(chosen_key.clone().unwrap_or_else(random::uuid));
+        self.claim_for(&mut order);
+        let (chosen_key, operation) =
+            (order.idempotency_key.clone(), order.operation(order.first_key()));
         let purpose = Purpose::Checkout { seat, order, caller };
         let call = self.start_checkout(operation, purpose);
         self.asking.insert(seat, (call, chosen_key));
@@ -113,15 +114,38 @@ impl Engine {
     pub(super) fn start_checkout(&mut self, operation: Operation, purpose: Purpose) -> CallId {
         match self.sweeping_until() {
             Some(end) => {
-                self.calls.start_at(Call::new(operation, purpose, end + self.settings.timeout), end)
+                let call = Call::new(operation, purpose, end + self.settings.timeout);
+                self.calls.start_at(Call { held: true, ..call }, end)
             }
             None => self.calls.start(self.call(operation, purpose)),
+        }
+    }
+
+    /// Acts on the end of a checkout that does not wait.
+    pub(super) fn checked_out(
+        &mut self,
+        seat: SeatId,
+        mut order: Order,
+        caller: Promise<Result<Arc<View>>>,
+        result: Result<Answer>,
+        deadline: Duration,
+    ) {
+        if result.as_ref().is_err_and(|error| order.falls_back(error)) {
+            let operation = order.operation(order.first_key());
+            let call = Call::new(operation, Purpose::Checkout { seat, order, caller }, deadline);
+            self.asking.insert(seat, (self.calls.start(call), None));
+        } else {
+            self.asking.remove(&seat);
+            caller.keep(result.map(|answer| self.seat(seat, order, answer)));
         }
     }
 
     /// Begins to keep what a caller's checkout was granted.
     pub(super) fn seat(&mut self, id: SeatId, mut order: Order, answer: Answer) -> Arc<View> {
         let Reply::Grant(grant) = answer.reply else { unreachable!("checkouts get grants") };
+        if let Some(lost) = order.continues.take() {
+            self.file.lost.remove(lost);
+        }
         let view = Arc::new(View::new(&grant));
         if let Some(ended) = grant.ended() {
             self.notices.extend(view.lose(ended.into()));
@@ -153,7 +177,11 @@ impl Engine {
     /// Makes a grant the seat's lease. It was issued after `since`, as far as is known.
     fn adopt(&mut self, id: SeatId, grant: &Grant, since: Now) {
         let Some(seat) = self.seats.get_mut(&id) else { return };
-        self.file.add(&grant.lease_id);
+        self.file.add(&grant.lease_id, &seat.order.kind);
+        // The expired lease has stayed until now, so that a restart could continue it.
+        if seat.lease_id() != grant.lease_id {
+            self.file.remove(seat.lease_id());
+        }
         for lease_id in grant.with.iter().map(|lease| &lease.id).chain([&grant.lease_id]) {
             self.holders.entry(lease_id.clone()).or_default().push(id);
             seat.ids.push(lease_id.clone());
@@ -276,7 +304,6 @@ impl Engine {
             (Err(error), None) if !error.is_gone() => self.retry(id, error, call.not_before),
             (Err(error), None) if error.code() == Some(Code::LeaseReleased) => self.lose(id, error),
             (Err(error), None) => {
-                self.file.remove(seat.lease_id());
                 seat.begin_replacement(Cost::Free, self.now);
                 seat.failure = Some(error);
                 self.schedule(id, self.now.awake);
@@ -312,7 +339,14 @@ impl Engine {
 
     pub(super) fn lose(&mut self, id: SeatId, why: Error) {
         let Some(seat) = self.unseat(id) else { return };
+        let has_lapsed = matches!(why, Error::Lapsed(_));
+        if has_lapsed {
+            self.lapsed.insert(seat.lease_id().to_owned());
+        }
         if !self.holders.contains_key(seat.lease_id()) {
+            if has_lapsed || (why.is_refusal() && why.code() != Some(Code::LeaseReleased)) {
+                self.file.lost.add(&seat.order.kind, seat.lease_id());
+            }
             self.file.remove(seat.lease_id());
         }
         self.notices.extend(seat.view.lose(why));

@@ -1,6 +1,7 @@
 //! The engine with a clock and a server that the tests play.
 
 mod jobs;
+mod lost;
 mod regain;
 mod sleep;
 mod verified;

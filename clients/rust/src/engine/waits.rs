@@ -1,5 +1,6 @@
 //! Checkouts that wait in the server's queue.
 
+use std::mem;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,7 +14,7 @@ use crate::lease::View;
 use crate::promise::Promise;
 use crate::queue::Reporter;
 use crate::wire::{Kind, Operation, Reply};
-use crate::{Code, Error, Refusal, Result, proxy, random};
+use crate::{Code, Error, Refusal, Result, proxy};
 
 /// A request is held back no longer, so that the place stays fresh and a dead node is noticed.
 const MOST_WAIT_SECONDS: u64 = 5;
@@ -24,6 +25,8 @@ pub(super) struct Wait {
     pub seat: SeatId,
     pub order: Order,
     key: String,
+    /// It has not asked yet, and waits for the sweep.
+    held: bool,
     until: Duration,
     pub ticket_id: Option<String>,
     /// The latest, also of a ticket that has expired.
@@ -36,19 +39,20 @@ impl Engine {
     pub(super) fn join(
         &mut self,
         seat: SeatId,
-        order: Order,
+        mut order: Order,
         reporter: Reporter,
         caller: Promise<Result<Arc<View>>>,
     ) {
-        let key = order.idempotency_key.clone().unwrap_or_else(random::uuid);
+        self.claim_for(&mut order);
+        let key = order.first_key();
         let until = self.now.awake + order.wait.min(CENTURY);
         let (ticket_id, place) = (None, None);
-        let wait = Wait { seat, order, key, until, ticket_id, place, reporter, caller };
+        let wait = Wait { seat, order, key, held: true, until, ticket_id, place, reporter, caller };
         let start = self.sweeping_until().unwrap_or(self.now.awake);
         self.ask_at(Box::new(wait), start, false);
     }
 
-    fn ask_at(&mut self, wait: Box<Wait>, start: Duration, unknown: bool) {
+    fn ask_at(&mut self, mut wait: Box<Wait>, start: Duration, unknown: bool) {
         let within_attempt = self.settings.attempt_timeout.as_secs().saturating_sub(1);
         // Without a ticket it is brief: only then is there a place to tell, and one to give up.
         let most = if wait.ticket_id.is_some() { MOST_WAIT_SECONDS } else { 1 };
@@ -57,8 +61,8 @@ impl Engine {
         // However short the wait, the server is asked once.
         let deadline = if wait.place.is_none() { wait.until.max(start + PACE) } else { wait.until };
         let (seat, chosen_key) = (wait.seat, wait.order.idempotency_key.clone());
-        let mut call = Call::new(operation, Purpose::Wait(wait), deadline);
-        call.unknown = unknown;
+        let held = mem::take(&mut wait.held);
+        let call = Call { unknown, held, ..Call::new(operation, Purpose::Wait(wait), deadline) };
         self.asking.insert(seat, (self.calls.start_at(call, start.min(deadline)), chosen_key));
     }
 
@@ -89,6 +93,11 @@ impl Engine {
                 }
                 unavailable(wait.place)
             }
+            Err(error) if wait.order.falls_back(&error) => {
+                self.leave(wait.ticket_id.take());
+                wait.key = wait.order.first_key();
+                return self.ask_at(wait, now, false);
+            }
             Err(error) if error.is_definite() || wait.place.is_none() => error,
             Err(error) if error.proxy_status().is_some_and(proxy::is_final) => error,
             // The server has answered before, so even a name that does not resolve is an outage.
@@ -99,6 +108,7 @@ impl Engine {
             Err(error) if unknown => error,
             Err(_) => unavailable(wait.place),
         };
+        wait.order.continues = None; // before the caller can start another program
         self.leave(wait.ticket_id);
         wait.caller.keep(Err(error));
     }

@@ -34,7 +34,7 @@ struct Laptop {
 
 impl Laptop {
     fn new(further_requests: usize) -> Self {
-        let folder = Folder(env::temp_dir().join(random::uuid()));
+        let folder = Folder::new();
         let (server, settings) = Server::listen(2 + further_requests);
         // Quicker to hash than the tests' executable.
         let settings = settings.lease_dir(&folder.0).application("Cargo.toml").fingerprint("mine");

@@ -8,7 +8,7 @@ use crate::proxy::Proxy;
 use crate::route::Base;
 
 fn settings_file() -> (Folder, PathBuf) {
-    let folder = Folder(env::temp_dir().join(random::uuid()));
+    let folder = Folder::new();
     fs::create_dir(&folder.0).unwrap();
     let path = folder.0.join("license.json");
     (folder, path)
