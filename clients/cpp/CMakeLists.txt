@@ -22,10 +22,10 @@ endif()
 # Both libraries and the unit tests share these objects. As one unit, they parse the headers only once.
 add_library(cloudlicenses_objects OBJECT
   src/borrower.cpp src/caller.cpp src/client.cpp src/client_calls.cpp src/crypto.cpp src/keeper.cpp
-  src/keeper_ends.cpp src/keeper_proofs.cpp src/notes.cpp src/paths.cpp src/proxy.cpp src/records.cpp src/root.cpp src/route.cpp
-  src/seat_file.cpp src/settings.cpp src/text.cpp src/transport.cpp src/verifier.cpp src/versions.cpp src/wait.cpp
-  src/wire.cpp src/border_values.cpp src/border_handles.cpp src/border_borrowed.cpp src/border_job.cpp
-  src/border_terminate.cpp)
+  src/keeper_ends.cpp src/keeper_proofs.cpp src/lost.cpp src/notes.cpp src/paths.cpp src/proxy.cpp src/records.cpp
+  src/root.cpp src/route.cpp src/seat_file.cpp src/settings.cpp src/text.cpp src/transport.cpp src/verifier.cpp
+  src/versions.cpp src/wait.cpp src/wire.cpp src/border_values.cpp src/border_handles.cpp src/border_borrowed.cpp
+  src/border_job.cpp src/border_terminate.cpp)
 set_target_properties(cloudlicenses_objects PROPERTIES
   POSITION_INDEPENDENT_CODE ON UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
 target_include_directories(cloudlicenses_objects PUBLIC include src)

@@ -20,6 +20,7 @@ void require_waiting() {
 struct Client::Registry {
     std::mutex mutex;
     std::set<std::shared_ptr<Client>> open;
+    std::vector<std::weak_ptr<File>> claims; // of lost leases
     bool exiting = false;
 };
 
@@ -69,7 +70,20 @@ void Client::after_fork_in_child() {
     for (const auto &client : registry().open) {
         client->notes_.close();
     }
+    for (const auto &claim : registry().claims) {
+        if (const auto file = claim.lock()) {
+            file->close();
+        }
+    }
     registry().mutex.unlock();
+}
+
+void Client::close_in_children(const std::shared_ptr<File> &file) {
+    const std::lock_guard guard(registry().mutex);
+    auto &claims = registry().claims;
+    const auto is_over = [](const std::weak_ptr<File> &claim) { return claim.expired(); };
+    claims.erase(std::remove_if(claims.begin(), claims.end(), is_over), claims.end());
+    claims.push_back(file);
 }
 
 std::shared_ptr<Client> Client::open(const Wishes &wishes) {
@@ -133,11 +147,16 @@ Client::Lock Client::lock() {
 Client::Lock Client::enter() {
     require_waiting();
     Lock held = lock();
+    go_on();
+    return held;
+}
+
+// Precedes each call that is started after the lock was free.
+void Client::go_on() {
     if (stops_at_) {
         throw is_closed();
     }
     keeper_.advance(boot_time(), unix_time());
-    return held;
 }
 
 void Client::wake() {

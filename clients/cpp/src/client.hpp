@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <thread>
 
 #include "keeper.hpp"
@@ -78,15 +79,22 @@ private:
 
     static Registry &registry();
     static void after_fork_in_child();
+    static void close_in_children(const std::shared_ptr<File> &file);
 
     Lock enter();
+    void go_on();
     Lock enter_recovered();
     // Null if the product has no borrowed seat, or for the reason in `skipped`.
     LeasePtr use_borrowed(const Checkout &request, std::string &skipped);
     LeasePtr ask_server(const Checkout &request, const Watch &watch);
+    LeasePtr continue_lost(Lock &lock, const Checkout &request, const Watch &watch,
+                           const std::string &lease_id);
+    LeasePtr ask(Lock &lock, const Checkout &request, const Watch &watch);
     LeasePtr wait_for_seat(Lock &lock, const Checkout &request, const Watch &watch);
     void await(Lock &lock, const std::function<void(Done)> &start);
     void end_leftovers(Lock &lock);
+    // Starts to return leases as crashed. The result tells whether that is over.
+    std::function<bool()> start_crashed(const std::vector<std::string> &lease_ids, Time deadline);
     void forget_listener(Lock &lock, const LeasePtr &lease);
     void wake();
     void begin_closing();
@@ -106,6 +114,7 @@ private:
     Keeper keeper_;
     std::unique_ptr<Transport> transport_; // null once the thread has stopped
     enum class Recovery { due, running, over } recovery_ = Recovery::due;
+    std::set<std::string> ended_;  // the IDs whose return by start_crashed has been answered
     std::optional<Time> stops_at_; // once it is closing
 
     std::condition_variable news_; // for the thread of the callbacks

@@ -1,13 +1,13 @@
 // The Client's functions that block until the server has answered.
 #include <algorithm>
-#include <set>
 
 #include "client.hpp"
+#include "crypto.hpp"
 
 namespace cloudlicenses::core {
 namespace {
 
-// How long the first checkout waits for the leases of earlier programs to be returned.
+// How long a checkout waits for the leases of earlier programs to be returned.
 constexpr Duration recovery_limit = 2s;
 // A signal handler can set a flag but wake nobody, so the thread that waits looks at it this often.
 constexpr Duration cancel_pause = 50ms;
@@ -89,12 +89,46 @@ LeasePtr Client::checkout(const Checkout &request, const Watch &watch) {
 }
 
 LeasePtr Client::ask_server(const Checkout &request, const Watch &watch) {
+    const Time deadline = boot_time() + recovery_limit;
     Lock held = enter_recovered();
+    const Checkout wanted = completed(request, settings_);
+    const auto lost =
+        wanted.idempotency_key.empty() ? notes_.lost().claim(kind_of(wanted)) : std::nullopt;
+    if (!lost) {
+        return ask(held, wanted, watch);
+    }
+    close_in_children(lost->file);
+    // A lease that the server still holds would block its own restart.
+    if (ended_.count(lost->lease_id) == 0 && timers_.now() < deadline) {
+        wait_on(changed_, held, start_crashed({lost->lease_id}, deadline));
+    }
+    LeasePtr lease = continue_lost(held, wanted, watch, lost->lease_id);
+    notes_.lost().remove(*lost);
+    return lease;
+}
+
+LeasePtr Client::continue_lost(Lock &lock, const Checkout &request, const Watch &watch,
+                               const std::string &lease_id) {
+    Checkout naming = request;
+    naming.idempotency_key = "replaces:" + lease_id + ":0:" + new_uuid();
+    try {
+        go_on();
+        return ask(lock, naming, watch);
+    } catch (const Failure &failure) { // a server or agent of 1.1.0 refuses such a key
+        if (!failure.is(CLOUDLICENSES_LEASE_RELEASED) && !failure.is(CLOUDLICENSES_INVALID_FIELD)) {
+            throw;
+        }
+    }
+    go_on();
+    return ask(lock, request, watch);
+}
+
+LeasePtr Client::ask(Lock &lock, const Checkout &request, const Watch &watch) {
     if (request.wait != 0ms) {
-        return wait_for_seat(held, request, watch);
+        return wait_for_seat(lock, request, watch);
     }
     LeasePtr lease;
-    await(held, [&](Done done) { lease = keeper_.checkout(request, std::move(done)); });
+    await(lock, [&](Done done) { lease = keeper_.checkout(request, std::move(done)); });
     return lease;
 }
 
@@ -148,47 +182,50 @@ void Client::set_idle(const LeasePtr &lease, bool idle) {
     }
 }
 
-// Returned as crashed, their seats are free at once, and their use goes on without a second charge.
 void Client::end_leftovers(Lock &lock) {
     if (recovery_ == Recovery::running) {
         wait_on(changed_, lock, [this] { return recovery_ == Recovery::over; });
         return;
     }
     recovery_ = Recovery::over; // in case of an exception
-    struct Progress {
-        size_t open = 0;
-        std::set<std::string> unsettled; // paths
-    };
-    const auto progress = std::make_shared<Progress>();
     const std::vector<Leftover> leftovers = notes_.leftovers();
+    std::vector<std::string> ids;
     for (const Leftover &left : leftovers) {
-        for (const std::string &id : left.lease_ids) {
-            Call call;
-            call.op = Op::give_back;
-            call.members = lease_members(id, "crashed");
-            call.deadline = timers_.now() + recovery_limit;
-            call.done = [this, progress, path = left.path](const Outcome &got) {
-                // A final refusal will do: the lease has ended, or the server lets it expire.
-                if (got.failure && (!got.failure->refused() || got.failure->retryable)) {
-                    progress->unsettled.insert(path);
-                }
-                --progress->open;
-                changed_.notify_all();
-            };
-            caller_.start(std::move(call));
-            ++progress->open;
-        }
+        ids.insert(ids.end(), left.lease_ids.begin(), left.lease_ids.end());
     }
-    wake();
+    const auto over = start_crashed(ids, timers_.now() + recovery_limit);
     recovery_ = Recovery::running;
-    wait_on(changed_, lock, [&] { return progress->open == 0 || !transport_; });
+    wait_on(changed_, lock, over);
     recovery_ = Recovery::over;
     changed_.notify_all();
+    const auto has_ended = [this](const std::string &id) { return ended_.count(id) != 0; };
     for (const Leftover &left : leftovers) {
-        if (progress->open == 0 && progress->unsettled.count(left.path) == 0) {
+        if (std::all_of(left.lease_ids.begin(), left.lease_ids.end(), has_ended)) {
             left.file.remove(left.path);
         }
     }
+}
+
+// Returned as crashed, their seats are free at once, and their use goes on without a second charge.
+std::function<bool()> Client::start_crashed(const std::vector<std::string> &lease_ids, Time deadline) {
+    const auto open = std::make_shared<size_t>(lease_ids.size());
+    for (const std::string &id : lease_ids) {
+        Call call;
+        call.op = Op::give_back;
+        call.members = lease_members(id, "crashed");
+        call.deadline = deadline;
+        call.done = [this, open, id](const Outcome &got) {
+            // A final refusal will do: the lease has ended, or the server lets it expire.
+            if (!got.failure || (got.failure->refused() && !got.failure->retryable)) {
+                ended_.insert(id);
+            }
+            --*open;
+            changed_.notify_all();
+        };
+        caller_.start(std::move(call));
+    }
+    wake();
+    return [this, open] { return *open == 0 || !transport_; };
 }
 
 void Client::set_crashed(const LeasePtr &lease) {

@@ -45,6 +45,8 @@ public:
     // Passes the content on piece by piece. False if it cannot be read, or `take` has had enough.
     bool read(const std::function<bool(std::string_view)> &take) const;
     bool write(const std::string &text) const;
+    // Writes the text in place of the content.
+    bool overwrite(const std::string &text) const;
     // Deletes a locked file, which nobody else can lock meanwhile.
     void remove(const std::string &path) const;
 
@@ -76,6 +78,8 @@ void replace_file(const std::string &dir, const std::string &name, const std::st
 // The path of a file that may be read, as the system would name it if it were the executable.
 std::string real_path(const std::string &path);
 
+// Leaves a file that is there as it is. Makes the folder if need be, and ignores errors.
+void create_empty(const std::string &dir, const std::string &name);
 // Empty if the folder cannot be read.
 std::vector<std::string> names_in(const std::string &dir);
 // Since 1970.

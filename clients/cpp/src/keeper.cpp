@@ -71,6 +71,7 @@ LeasePtr Keeper::checkout(Checkout request, Done done, Wait::Told told) {
     lease->key = request.idempotency_key.empty() ? new_uuid() : request.idempotency_key;
     lease->nonce = root_.nonce();
     lease->request = request;
+    lease->kind = kind_of(request);
     Call call;
     call.members = checkout_members(request) + nonce_member(lease->nonce);
     call.key = lease->key;
@@ -141,8 +142,12 @@ void Keeper::adopt(const LeasePtr &lease, const Outcome &outcome) {
     const Grant &grant = lease->grant = outcome.grant;
     leases_.insert(lease);
     by_id_.emplace(grant.lease_id, lease);
+    notes_.add(grant.lease_id, lease->kind);
+    // An expired lease has stayed until now, so that a restart could continue it.
+    if (!lease->ids.empty() && lease->ids.back() != grant.lease_id) {
+        notes_.remove(lease->ids.back());
+    }
     lease->ids.push_back(grant.lease_id);
-    notes_.add(grant.lease_id);
     if (lease->state != Lease::State::held) {
         return;
     }
@@ -238,7 +243,7 @@ void Keeper::send(const LeasePtr &lease, Op op, Time deadline) {
         call.members = beat_members(*lease);
         lease->idle_unsent = false;
     } else {
-        const bool crashed = lease->crashed || crashed_;
+        const bool crashed = lease->crashed || crashed_ || lapsed_.count(lease->grant.lease_id) != 0;
         call.members = lease_members(lease->grant.lease_id, crashed ? "crashed" : nullptr);
     }
     call.done = [this, lease, op, asked_at = timers_.now()](Outcome outcome) {
@@ -304,7 +309,6 @@ void Keeper::beaten(const LeasePtr &lease, const Outcome &outcome) {
     } else if (failure->is(CLOUDLICENSES_LEASE_RELEASED)) {
         lose(lease, *failure);
     } else {
-        notes_.remove(lease->grant.lease_id);
         begin_renewal(*lease, true);
         beat(lease);
     }

@@ -35,6 +35,7 @@ struct Lease {
 
     // The rest is the Keeper's.
     Checkout request; // as it is made again after an expiry
+    std::string kind; // as it was asked for, whichever product was granted
     std::string key;  // of its latest checkout
     bool idle = false;
     bool idle_unsent = false;          // no heartbeat has been started since it changed
@@ -137,6 +138,7 @@ private:
     std::set<LeasePtr> leases_;
     std::map<LeasePtr, std::shared_ptr<Wait>> waits_;
     std::multimap<std::string, LeasePtr> by_id_; // a repeated idempotency key gives one ID twice
+    std::set<std::string> lapsed_; // IDs whose use goes on, so that they are returned as crashed
     // By the ID of their borrowed seat. An ID stays when its leases are gone.
     std::map<std::string, std::vector<std::weak_ptr<Lease>>> borrowed_;
 };

@@ -71,10 +71,18 @@ void Keeper::returned(const LeasePtr &lease, const std::optional<Failure> &failu
 
 void Keeper::lose(const LeasePtr &lease, const Failure &cause) {
     hush(*lease);
+    const bool has_lapsed = cause.kind == CLOUDLICENSES_KIND_LAPSED;
     // If only the answers to its heartbeats were lost, a lapsed lease is still worth returning.
-    const bool may_live = cause.kind == CLOUDLICENSES_KIND_LAPSED && !lease->renewal;
-    lease->state = may_live ? Lease::State::leaving : Lease::State::ended;
+    lease->state = has_lapsed && !lease->renewal ? Lease::State::leaving : Lease::State::ended;
     lease->loss = cause;
+    if (has_lapsed) {
+        lapsed_.insert(lease->grant.lease_id);
+    }
+    const bool not_regained =
+        lease->renewal && cause.refused() && !cause.is(CLOUDLICENSES_LEASE_RELEASED);
+    if ((has_lapsed || not_regained) && !is_held(lease->grant.lease_id)) {
+        notes_.lost().add(lease->kind, lease->grant.lease_id);
+    }
     forget(lease);
     lost_(lease);
 }

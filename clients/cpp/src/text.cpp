@@ -113,6 +113,13 @@ bool is_utf8(std::string_view text) {
     return true;
 }
 
+bool is_plain(std::string_view text) {
+    return std::all_of(text.begin(), text.end(), [](char c) {
+        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
+               c == '_';
+    });
+}
+
 bool has_controls(std::string_view text) { return std::any_of(text.begin(), text.end(), is_control); }
 
 std::string file_text(std::string_view bytes) {

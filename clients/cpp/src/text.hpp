@@ -14,6 +14,8 @@ std::string trimmed(std::string_view text);
 std::string lowered(std::string_view text); // ASCII only, whatever the host's locale
 bool is_utf8(std::string_view text);
 bool has_controls(std::string_view text);
+// Only letters and digits of ASCII, "-" and "_": it is safe in a path.
+bool is_plain(std::string_view text);
 // The text of a file in UTF-8, or in UTF-16 with a byte-order mark, as UTF-8 without marks.
 std::string file_text(std::string_view bytes);
 // The start of a foreign text, as one line of UTF-8.

@@ -27,11 +27,7 @@ std::optional<Outcome> keys_of(const Json &reply) {
 
 std::optional<Outcome> ticket_of(const Json &reply) {
     const std::string id = text_of(reply, "ticket_id");
-    const auto is_plain = [](char c) { // it becomes part of a path
-        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
-               c == '_';
-    };
-    if (id.empty() || !std::all_of(id.begin(), id.end(), is_plain)) {
+    if (id.empty() || !is_plain(id)) { // it becomes part of a path
         return std::nullopt;
     }
     Outcome outcome;

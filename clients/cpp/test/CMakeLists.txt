@@ -13,8 +13,8 @@ find_package(GTest)
 if(NOT GTest_FOUND) # the packages need none
   return()
 endif()
-add_executable(unit borrower_test.cpp caller_test.cpp host_test.cpp keeper_test.cpp notes_test.cpp
-  paths_test.cpp root_test.cpp settings_test.cpp verifier_test.cpp wait_test.cpp wire_test.cpp)
+add_executable(unit borrower_test.cpp caller_test.cpp host_test.cpp keeper_test.cpp lost_test.cpp
+  notes_test.cpp paths_test.cpp root_test.cpp settings_test.cpp verifier_test.cpp wait_test.cpp wire_test.cpp)
 set_target_properties(unit PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
 target_link_libraries(unit PRIVATE cloudlicenses_objects GTest::gtest_main)
 target_compile_definitions(unit PRIVATE TEST_DATA="${CMAKE_CURRENT_SOURCE_DIR}/data")

@@ -3,11 +3,14 @@
 #include <sys/socket.h>
 #include <sys/wait.h>
 
+#include <array>
 #include <cloudlicenses/cloudlicenses.hpp>
 #include <condition_variable>
+#include <csignal>
 #include <mutex>
 #include <thread>
 
+#include "crypto.hpp"
 #include "rig.hpp"
 
 namespace cloudlicenses::core {
@@ -333,6 +336,41 @@ TEST(Host, AChildLeavesItsParentsSeatsAlone) {
               }),
               0);
     EXPECT_TRUE(lease.held() && !server.returns.reaches(1, 0s) && server.folder.files().size() == 1);
+}
+
+TEST(Host, AChildDoesNotKeepTheLostLeaseThatItsParentHasClaimed) {
+    Server server;
+    Wishes wishes = usual_wishes();
+    wishes.server_url = server.options.server_url;
+    wishes.lease_dir = server.folder.path;
+    server.options.hostname = wishes.hostname;
+    Notes notes{Settings(wishes)};
+    const std::string kind = hex(sha256("cad\nalice")).substr(0, 16) + "-1";
+    notes.lost().add(kind, "lease-0");
+    pid_t child = -1;
+    cloudlicenses::Request request;
+    request.user = "alice";
+    request.wait = 1h;
+    request.on_waiting = [&](const auto & /*waiting*/) {
+        EXPECT_FALSE(notes.lost().claim(kind));
+        std::array<int, 2> started{};
+        char none = 0;
+        EXPECT_EQ(pipe(started.data()), 0);
+        if ((child = fork()) == 0) {
+            close(started[1]);
+            sleep(60);
+            _exit(0);
+        }
+        close(started[1]);
+        EXPECT_EQ(read(started[0], &none, 1), 0);
+        close(started[0]);
+        throw std::runtime_error("enough");
+    };
+    EXPECT_THROW((void)cloudlicenses::Client(server.options).checkout(request), std::runtime_error);
+    EXPECT_TRUE(server.crashes.reaches(1, 0s) && notes.lost().claim(kind));
+    ASSERT_GT(child, 0);
+    kill(child, SIGKILL);
+    waitpid(child, nullptr, 0);
 }
 
 TEST(Host, AChildMakesAClientOfItsOwn) {

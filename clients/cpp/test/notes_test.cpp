@@ -15,11 +15,11 @@ Settings noting_in(const Folder &folder) {
 TEST(Notes, AFileIsLeftOverOnlyOnceItIsUnlocked) {
     const Folder folder;
     Notes notes(noting_in(folder));
-    const Notes next(noting_in(folder));
-    notes.add("lease-b");
-    notes.add("lease-a");
+    Notes next(noting_in(folder));
+    notes.add("lease-b", "");
+    notes.add("lease-a", "");
     for (int i = 0; i < 5000; ++i) {
-        notes.add("passing-" + std::to_string(i));
+        notes.add("passing-" + std::to_string(i), "");
         notes.remove("passing-" + std::to_string(i));
     }
     EXPECT_TRUE(next.leftovers().empty());
@@ -31,7 +31,7 @@ TEST(Notes, AFileIsLeftOverOnlyOnceItIsUnlocked) {
 TEST(Notes, TheFileGoesWithTheLastLease) {
     const Folder folder;
     Notes notes(noting_in(folder));
-    notes.add("lease-1");
+    notes.add("lease-1", "");
     EXPECT_TRUE(folder.files().size() == 1);
     notes.remove("lease-1");
     EXPECT_TRUE(folder.files().empty());

@@ -93,6 +93,11 @@ bool File::write(const std::string &text) const {
     return ::write(descriptor(*this), text.data(), text.size()) == static_cast<ssize_t>(text.size());
 }
 
+bool File::overwrite(const std::string &text) const {
+    return ftruncate(descriptor(*this), 0) == 0 && lseek(descriptor(*this), 0, SEEK_SET) == 0 &&
+           write(text);
+}
+
 void File::remove(const std::string &path) const {
     if (*this) {
         unlink(path.c_str());
@@ -155,6 +160,11 @@ std::string real_path(const std::string &path) {
     return resolved.data();
 }
 
+void create_empty(const std::string &dir, const std::string &name) {
+    make_directories(dir);
+    File(open_descriptor(dir + '/' + name, O_WRONLY | O_CREAT | O_EXCL)).close();
+}
+
 std::vector<std::string> names_in(const std::string &dir) {
     std::vector<std::string> names;
     const std::unique_ptr<DIR, int (*)(DIR *)> folder(opendir(dir.c_str()), closedir);
@@ -170,7 +180,7 @@ std::optional<Duration> modified_at(const std::string &path) {
     if (stat(path.c_str(), &facts) != 0) {
         return std::nullopt;
     }
-    return std::chrono::seconds(facts.st_mtime);
+    return std::chrono::seconds(facts.st_mtim.tv_sec) + Duration(facts.st_mtim.tv_nsec / 1000000);
 }
 
 } // namespace cloudlicenses::core

@@ -106,6 +106,11 @@ bool File::write(const std::string &text) const {
            size == text.size();
 }
 
+bool File::overwrite(const std::string &text) const {
+    return SetFilePointerEx(handle_of(*this), {}, nullptr, FILE_BEGIN) != 0 &&
+           SetEndOfFile(handle_of(*this)) != 0 && write(text);
+}
+
 // It goes when it is closed.
 void File::remove(const std::string & /*path*/) const {
     if (FILE_DISPOSITION_INFO doomed{TRUE}; *this) {
@@ -165,6 +170,11 @@ std::string real_path(const std::string &path) {
         throw std::system_error(windows_error(GetLastError()));
     }
     return absolute(path);
+}
+
+void create_empty(const std::string &dir, const std::string &name) {
+    make_directories(dir);
+    open_alone(dir + '/' + name, CREATE_NEW).close();
 }
 
 std::vector<std::string> names_in(const std::string &dir) {
