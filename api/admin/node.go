@@ -50,7 +50,7 @@ func (c *Call) showNode() error {
 		Node: c.server.cfg.NodeID, Version: about.Version, Go: runtime.Version(), Started: wire.TimeText(edge.Started.UnixMilli()),
 		Troubles: c.server.ownTroubles(), Notes: []string{}, Certificates: []certificateExpiry{}, Settings: about.Settings,
 	}
-	view.Notes = append(view.Notes, slices.Concat(c.server.edge.RoomNotes(), c.server.edge.ProxyNotes(), node.Strangers())...)
+	view.Notes = append(view.Notes, slices.Concat(c.server.edge.PaceNotes(), c.server.edge.RoomNotes(), c.server.edge.ProxyNotes(), node.Strangers())...)
 	for i := range view.Troubles {
 		trouble := &view.Troubles[i]
 		if since := node.Since(cluster.Subject{What: trouble.What, Of: view.Node}, monitor.Trouble); !since.IsZero() {

@@ -82,6 +82,8 @@ type Call struct {
 	Granted int
 	// decided reports that the cluster has decided a write of this call.
 	decided bool
+	// forwarded means that another node has answered, and followsAnother that the connection was busy then.
+	forwarded, followsAnother bool
 	// panicked keeps the call out of the pool, since it may be in any state.
 	panicked bool
 	// traced is the server's context with the request's span; nil: it is not sampled.
@@ -333,9 +335,7 @@ func (c *Call) Decoded() bool {
 func (c *Call) Written(w shard.Written) {
 	c.decided = true
 	c.HTTP.Response.Header.Set(wire.HeaderApplied, w.Applied)
-	if w.LeaderURL != "" {
-		c.HTTP.Response.Header.Set(wire.HeaderLeader, w.LeaderURL)
-	}
+	c.nameLeader(w.LeaderURL)
 }
 
 // SeatsURL returns the page that shows who has the seats of a license's product or, without a license, the list of products.

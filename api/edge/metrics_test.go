@@ -35,6 +35,7 @@ func TestRequestsAreCounted(t *testing.T) {
 		`request_seconds_count{route="leases"} 3`, `request_seconds_count{route="none"} 1`, `request_seconds_count{route="welcome"} 1`,
 		`requests_total{code="body_too_large",route="none"} 1`, `requests_total{code="not_found",route="none"} 1`,
 		`requests_total{code="ok",route="leases"} 2`, `requests_total{code="ok",route="welcome"} 1`, `requests_total{code="unauthenticated",route="leases"} 1`,
+		`short_of_cpu 0`,
 	}, counted)
 	require.Len(t, apitest.Samples(page, `request_seconds_bucket{route="none"`), 15)
 	require.Equal(t, []string{fmt.Sprintf(`cloudlicenses_build_info{goversion=%q,node="n1",version="v9"} 1`, runtime.Version())}, apitest.Samples(page, "build_info"))

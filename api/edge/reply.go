@@ -67,9 +67,7 @@ func (c *Call) Fresh(fresh *shard.Freshness) {
 	h.Set(wire.HeaderApplied, f.Applied)
 	h.Set(wire.HeaderStaleness, strconv.FormatInt(f.StalenessMillis, 10))
 	h.Set("Cache-Control", "no-store")
-	if f.LeaderURL != "" {
-		h.Set(wire.HeaderLeader, f.LeaderURL)
-	}
+	c.nameLeader(f.LeaderURL)
 }
 
 // Admitted is like answered, for reads that are subject to access control and the key's rate

@@ -33,14 +33,17 @@ func (s *Server) measureRoom() {
 	}, func() float64 { return float64(s.room.Use().NotKept) }))
 }
 
-// RoomNotes says so if the node has served a connection without keeping it, within the usual pause between heartbeats.
+// RoomNotes says so if the node has lately served a connection without keeping it.
 func (s *Server) RoomNotes() []string {
-	if time.Since(s.room.Use().NotKeptAt) > core.DefaultTTL/3 {
+	if !lately(s.room.Use().NotKeptAt) {
 		return nil
 	}
 	return []string{fmt.Sprintf("this node has room to keep %d connections, and more clients than that. It serves the others too, "+
 		"with a new connection for each heartbeat", s.room.Kept)}
 }
+
+// lately reports whether something has happened within the usual pause between heartbeats.
+func lately(at time.Time) bool { return time.Since(at) <= core.DefaultTTL/3 }
 
 // MayWait reports whether the node has a place for a request that waits for a seat or for events. Call it once
 // the caller's key or session is known to be valid.

@@ -120,6 +120,7 @@ type Server struct {
 	notices   proxyNotices
 	trusts    *trusts
 	room      *guard.Room
+	pace      guard.Pace
 
 	http *fasthttp.Server
 	h2   *h2
@@ -173,6 +174,7 @@ func (s *Server) Route(routes ...[]Route) {
 	s.portalRoute = &Route{Name: "portal", index: len(s.routes)}
 	s.metrics = newMetrics(s.cfg.Metrics, s.routes, s.portalRoute)
 	s.measureRoom()
+	s.measurePace()
 	for i := range s.routes {
 		if s.routes[i].On == Everywhere {
 			s.everywhere = append(s.everywhere, &s.routes[i])
@@ -217,6 +219,7 @@ var discardLog = log.New(io.Discard, "", 0)
 // h2 besides http/1.1, both are served.
 func (s *Server) Serve(ln net.Listener) error {
 	port := guard.NewPort(ln, s.cfg.Places, s.logger)
+	port.Pace = &s.pace
 	// fasthttp's shutdown closes only the listeners that it serves by then.
 	defer context.AfterFunc(s.ctx, func() { _ = port.Close() })()
 	return s.http.Serve(&guard.Listener{

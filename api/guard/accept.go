@@ -23,6 +23,9 @@ const (
 // instead of failing, so that neither stops a node.
 type Port struct {
 	net.Listener
+	// Pace is that of the listener below, which is told when connections wait for the port; nil: it has none.
+	Pace *Pace
+
 	logger *slog.Logger
 	places chan struct{} // one per open connection
 	closed chan struct{}
@@ -60,6 +63,7 @@ func (p *Port) awaitPlace(makeWay func()) error {
 	}
 	p.warn("as many connections are open as the limit of open files allows: new ones wait", "connections", cap(p.places))
 	for {
+		p.Pace.Excuse()
 		makeWay()
 		select {
 		case p.places <- struct{}{}:
@@ -81,6 +85,7 @@ func (p *Port) accept() (net.Conn, error) {
 		if !passing(err) {
 			return nil, err
 		}
+		p.Pace.Excuse()
 		p.warn("no connection can be accepted at the moment: new ones wait", "error", err)
 		select {
 		case <-time.After(pause):

@@ -151,6 +151,8 @@ type Conn struct {
 	// Answering is the number of requests that have arrived and are not answered yet. If the
 	// connection is Shared, the handler counts them.
 	Answering atomic.Int32
+	// Forwarded is for the handler, to note when it last passed a request of the connection to another node.
+	Forwarded atomic.Int64
 }
 
 // Read returns checked bytes of at most one request, without those that were answered by their

@@ -65,6 +65,8 @@ type Node struct {
 	started  atomic.Bool // all fields above are set
 	openOnce sync.Once   // opens the public port, unless a drain comes first
 	draining atomic.Bool
+	// listening keeps the public port from being resized while it is closed.
+	listening sync.Mutex
 }
 
 // Start starts a node and returns immediately. The admin address is available at once. The
@@ -170,6 +172,7 @@ func (n *Node) startJobs() {
 	if !n.cfg.NoSignUps {
 		n.jobs.Go("domain checks", func(ctx context.Context) { platform.WatchSignUps(ctx, n.Shard, n.cfg.Resolver) })
 	}
+	n.jobs.Go("crowding", n.API.TellCrowded)
 	n.jobs.Go("monitor", n.API.Admin.Observe)
 	n.jobs.Go("operators' reads", n.API.Admin.RecordReads)
 	if n.cfg.OperatorsMail != "" {
@@ -218,14 +221,32 @@ func (n *Node) openEdge() {
 			n.Fail(fmt.Errorf("open the public API on %s: %w", n.cfg.Edge.Addr(), err))
 			return
 		}
-		ln := n.API.Relay(socket.Listener(n.cfg.Edge), n.cfg.ProxyProtocolFrom)
+		var ln net.Listener = n.cfg.Edge
+		if n.cfg.Security.Edge != nil { // without TLS, a connection costs little
+			ln = n.API.Paced(ln, n.resizeQueue)
+		}
+		ln = n.API.Relay(socket.Listener(ln), n.cfg.ProxyProtocolFrom)
 		go n.serve("public API", n.API.Serve, secured(ln, n.API.TLS(n.cfg.Security.Edge)))
 	})
+}
+
+// resizeQueue sets how many connections may wait for the public port. That would open it again during a drain.
+func (n *Node) resizeQueue(length int) {
+	n.listening.Lock()
+	defer n.listening.Unlock()
+	if n.draining.Load() {
+		return
+	}
+	if err := listen(n.cfg.Edge, length); err != nil {
+		n.cfg.Logger.Debug("resize the queue of connections", "error", err)
+	}
 }
 
 // closeEdge refuses new connections on the public port and keeps existing ones.
 func (n *Node) closeEdge() {
 	n.openOnce.Do(func() {}) // prevents it from being opened later
+	n.listening.Lock()
+	defer n.listening.Unlock()
 	if err := RefuseConnections(n.cfg.Edge); err != nil {
 		n.cfg.Logger.Debug("refuse connections", "error", err)
 	}

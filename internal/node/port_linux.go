@@ -2,10 +2,11 @@ package node
 
 import (
 	"errors"
-	"math"
 	"net"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/cloudlicenses/cloudlicenses/api/guard"
 )
 
 // RefuseConnections stops listening, but keeps the socket bound. Without SO_REUSEADDR no other
@@ -17,10 +18,12 @@ func RefuseConnections(ln *net.TCPListener) error {
 }
 
 // TakeConnections makes the socket listen again.
-func TakeConnections(ln *net.TCPListener) error {
+func TakeConnections(ln *net.TCPListener) error { return listen(ln, guard.LongestQueue) }
+
+// listen makes the socket listen with a queue of that length. Connections that wait already stay.
+func listen(ln *net.TCPListener, length int) error {
 	return control(ln, func(fd int) error {
-		// The system reduces the backlog to its own limit.
-		return errors.Join(unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1), unix.Listen(fd, math.MaxUint16))
+		return errors.Join(unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1), unix.Listen(fd, length))
 	})
 }
 

@@ -10,3 +10,5 @@ func RefuseConnections(*net.TCPListener) error { return nil }
 
 // TakeConnections does nothing, since the socket has never stopped listening.
 func TakeConnections(*net.TCPListener) error { return nil }
+
+func listen(*net.TCPListener, int) error { return nil }

@@ -98,8 +98,14 @@ func (b *balanced) balance(t *testing.T, name, recipe string) {
 	for _, kind := range []string{"client_body", "proxy", "fastcgi", "scgi", "uwsgi"} {
 		temporary += kind + "_temp_path " + b.folder + "/temporary;"
 	}
+	listed := func(node int) string {
+		if _, admin, _ := strings.Cut(b.address(node, 1), ":"); name == "haproxy" {
+			return b.address(node, 0) + " port " + admin
+		}
+		return b.address(node, 0)
+	}
 	config := b.write(t, name+".conf", strings.NewReplacer(
-		"10.0.0.1:443", b.address(0, 0), "10.0.0.2:443", b.address(1, 0), "10.0.0.3:443", b.address(2, 0),
+		"10.0.0.1:443", listed(0), "10.0.0.2:443", listed(1), "10.0.0.3:443", listed(2),
 		"bind :443", "bind "+b.front(), "listen 443", "listen "+b.front(), "example.com", "example.test",
 		"/etc/"+name, b.folder, "/usr/lib/nginx", filepath.Dir(program)+"/root/usr/lib/nginx", "http {", "http {"+temporary,
 		"user haproxy", "stats socket "+stats, "user www-data;", "daemon off; master_process off; pid "+b.folder+"/pid;",

@@ -208,6 +208,15 @@ groups:
           summary: '{{ $labels.instance }} lacks processor time: its ticks are up to {{ $value | humanizeDuration }} late.'
           runbook_url: https://github.com/cloudlicenses/cloudlicenses/blob/main/docs/runbooks/CloudlicensesNodeStarved.md
 
+      # The node sets this after a minute, and by default a lease lasts for five.
+      - alert: CloudlicensesShortOfCPU
+        expr: cloudlicenses_http_short_of_cpu{job="cloudlicenses"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} is short of processor time: new connections wait, and seats can be lost.'
+          runbook_url: https://github.com/cloudlicenses/cloudlicenses/blob/main/docs/runbooks/CloudlicensesShortOfCPU.md
+
       # From 0.5 s on, the node leads nothing.
       - alert: CloudlicensesClockOff
         expr: abs(cloudlicenses_clock_offset_seconds{job="cloudlicenses"}) > 0.25

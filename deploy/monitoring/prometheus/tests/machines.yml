@@ -76,6 +76,21 @@ tests:
               summary: 'n1 lacks processor time: its ticks are up to 190ms late.'
               runbook_url: https://github.com/cloudlicenses/cloudlicenses/blob/main/docs/runbooks/CloudlicensesNodeStarved.md
 
+  - name: n1 stays short of processor time, and n2 recovers
+    interval: 1m
+    input_series:
+      - {series: 'cloudlicenses_http_short_of_cpu{job="cloudlicenses", cluster="a", instance="n1"}', values: 0 1 1 1}
+      - {series: 'cloudlicenses_http_short_of_cpu{job="cloudlicenses", cluster="a", instance="n2"}', values: 0 1 0 0}
+    alert_rule_test:
+      - {alertname: CloudlicensesShortOfCPU, eval_time: 1m, exp_alerts: []}
+      - alertname: CloudlicensesShortOfCPU
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: a, job: cloudlicenses, instance: n1}
+            exp_annotations:
+              summary: 'n1 is short of processor time: new connections wait, and seats can be lost.'
+              runbook_url: https://github.com/cloudlicenses/cloudlicenses/blob/main/docs/runbooks/CloudlicensesShortOfCPU.md
+
   - name: n1 is behind, and n2 slightly ahead
     interval: 1m
     input_series:
