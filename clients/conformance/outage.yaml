@@ -4,7 +4,7 @@ the next start continues a lapsed lease, once:
   case: Next start
   steps:
     - {app: first, open: {timeout_ms: 4000}}
-    - &brief {fault: {op: checkout, do: tamper, times: 1, body: {issued_at: "2026-01-01T00:00:00Z", expires_at: "2026-01-01T00:00:02Z", heartbeat_seconds: 0.5}}}
+    - &brief {fault: {op: checkout, do: tamper, body: {issued_at: "2026-01-01T00:00:00Z", expires_at: "2026-01-01T00:00:03Z", heartbeat_seconds: 0.5}}}
     - &down {fault: {do: cut}}
     - {app: first, checkout: {user: alice}, as: a}
     - &lapsed {lost: a, error: {kind: lapsed}}
@@ -107,7 +107,7 @@ starts at the same time continue different leases:
 
 only the same user and product continue a lease, that of their count first:
   licenses: 2
-  commit: 9
+  commit: 10
   steps:
     - {app: first, open: &two {product_id: cad-0000}}
     - {app: first, checkout: {user: alice}, as: b}
@@ -179,9 +179,12 @@ who continues overage gets overage, and leaves the committed seat to its holder:
   overage: 1
   steps:
     - {app: first, open: {}}
-    - {app: first, checkout: {user: bob}, ok: {type: commit}}
-    - {app: first, checkout: {user: alice}, ok: {type: overage}}
+    - {app: first, checkout: {user: bob}}
+    - {app: first, checkout: {user: alice}}
     - {app: first, kill: true}
+    - forget: true
     - open: {}
-    - {checkout: {user: alice}, ok: {type: overage}}
-    - {checkout: {user: bob}, ok: {type: commit}}
+    - checkout: {user: alice}
+    - checkout: {user: bob}
+    - saw: {op: checkout, with: {user: alice}, reply: {type: overage}}
+    - saw: {op: checkout, with: {user: bob}, reply: {type: commit}}
