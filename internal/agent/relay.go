@@ -201,7 +201,9 @@ func (r *Relay) readyToReplace(op *operation) bool {
 	if l != nil {
 		current = l.current
 	}
-	op.key = strings.Replace(op.key, id, current, 1)
+	if !op.verified() { // its token must repeat its key, and the relay takes no such application's seats again
+		op.key = strings.Replace(op.key, id, current, 1)
+	}
 	return l == nil || l.owed == nil
 }
 

@@ -351,6 +351,40 @@ func TestRelayPassesOnTheReplacementOfItsOwnReplacement(t *testing.T) {
 	}
 }
 
+// The server continues a use for a day only if the checkout names the last of its leases.
+func TestRelayNamesTheServersLeaseAfterALongOutage(t *testing.T) {
+	for name, c := range map[string]struct {
+		checkout string // the application's after the outage; empty: it has gone on with heartbeats
+		ttl      time.Duration
+	}{
+		"its own regain": {"", time.Minute}, "a regain": {seat(`"ttl_seconds":60,"regain":true`), time.Minute},
+		"a new start": {oneSeat, 0}, "a new start that waits": {seat(`"wait_seconds":1`), 0},
+	} {
+		withRelay(t, func(t *testing.T, s *testSite, way *tap, relay *door) {
+			lease := relay.do(201, opCheckout, seat(`"ttl_seconds":60`))
+			s.expireAll()
+			relay.do(200, opHeartbeat, about(lease))
+			known, _ := s.listed(pathLeases, "lease_id")
+			require.NotEqual(t, lease.text("lease_id"), known[0])
+			way.down.Store(true)
+			for end := time.Now().Add(time.Hour); time.Now().Before(end); after(20 * time.Second) {
+				if c.checkout == "" {
+					relay.post(opHeartbeat, about(lease))
+				}
+			}
+			way.down.Store(false)
+			if after(2 * sweepEvery); c.checkout == "" {
+				relay.do(200, opHeartbeat, about(lease))
+			} else {
+				require.Equal(t, 201, relay.post(opCheckout, c.checkout, "Idempotency-Key", core.ReplacementKey(lease.text("lease_id"), c.ttl)).status, name)
+			}
+			way.seen()
+			named, _ := core.ParseReplacement([]byte(way.header.Get("Idempotency-Key")))
+			require.Equal(t, []any{known[0], c.ttl}, []any{named.Lease.String(), named.TTL}, name)
+		})
+	}
+}
+
 func TestRelayReturnsALeaseBeforeItsReplacement(t *testing.T) {
 	withRelay(t, func(t *testing.T, _ *testSite, way *tap, relay *door) {
 		lease := relay.do(201, opCheckout, seat(`"ttl_seconds":60,"count":10`))

@@ -17,11 +17,13 @@ type ending struct {
 func (l *siteLease) ending() *ending { return &ending{l.End, l.EndedAt, l.TTLSeconds, l.LeftSeconds} }
 
 // replacesGivenBack reports whether a checkout replaces a lease that was given back while its program was running, or could be
-// while the checkout waits.
+// while the checkout waits. A new start takes nobody's seat back, and a site has no overage for it to continue.
 func (s *Site) replacesGivenBack(op *operation) bool {
 	r, ok := core.ParseReplacement([]byte(op.key))
-	if !ok || op.wait() > 0 {
-		return ok
+	if !ok || r.Restarts() {
+		return false
+	} else if op.wait() > 0 {
+		return true
 	}
 	e := s.endings[r.Lease.String()]
 	if l := s.ended[r.Lease.String()]; l != nil {

@@ -440,6 +440,21 @@ func TestSiteReplacesNoLeaseThatWasGivenBack(t *testing.T) {
 	})
 }
 
+func TestSiteRefusesNoNewStart(t *testing.T) {
+	inBubble(t, func(t *testing.T, s *testSite) {
+		s.allot("lease-1", 1, time.Hour)
+		for _, crashed := range []string{"true", "false"} {
+			id := s.do(201, opCheckout, oneSeat).text("lease_id")
+			s.do(200, opReturn, `{"crashed":`+crashed+`,"lease_id":"`+id+`"}`)
+			for _, body := range []string{oneSeat, seat(`"wait_seconds":1`)} {
+				next := s.post(opCheckout, body, "Idempotency-Key", core.ReplacementKey(id, 0))
+				require.Equal(t, 201, next.status)
+				s.do(200, opReturn, about(next.body))
+			}
+		}
+	})
+}
+
 func TestSiteStartsOnlyVersionsThatWereSold(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *testSite) {
 		c := s.claims("lease-1", 2, time.Hour)
