@@ -81,7 +81,7 @@ type Options struct {
 
 	// LeaseDir is the folder for a small file with the leases that KeepAlive keeps. If this
 	// process crashes, the next one on this machine ends them, so that their seats are free at
-	// once and nobody pays for starting again. Empty means cloudlicenses/leases in the user's
+	// once and nobody pays for starting again, nor after a lease has lapsed. Empty means cloudlicenses/leases in the user's
 	// cache folder, os.DevNull no file. Borrowed seats are kept there too, but by default in
 	// cloudlicenses/borrowed in the user's state folder, where the programs of all languages find them.
 	LeaseDir string
