@@ -185,14 +185,15 @@ func (l *lastLeaders) lasts(leaders map[GroupID]string) time.Duration {
 	return time.Since(l.since)
 }
 
-// spreadLeaders hands a group over to a node that leads at least two fewer than this one.
+// spreadLeaders hands a group over to a node that leads at least two fewer than this one. While a node is starved, that
+// waits: the handover would stop the group for seconds, and may fail.
 func (n *Node) spreadLeaders() {
 	leaders, leads := map[GroupID]string{}, map[string]int{}
 	for id := range n.Placement() {
 		leaders[id] = n.LeaderOf(id)
 		leads[leaders[id]]++
 	}
-	if n.lastLeaders.lasts(leaders) < n.cfg.Tuning.LeaderRest || leads[""] > 0 {
+	if n.lastLeaders.lasts(leaders) < n.cfg.Tuning.LeaderRest || leads[""] > 0 || n.starved.timeout() > 0 {
 		return
 	}
 	for _, g := range n.localGroups() {

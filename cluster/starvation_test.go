@@ -95,6 +95,25 @@ func TestFollowersWaitForAStarvedLeader(t *testing.T) {
 	})
 }
 
+func TestLeadersAreNotSpreadWhileANodeIsStarved(t *testing.T) {
+	simulate(t, func(t *testing.T, s *sim) {
+		s.change = func(c *Config) { c.Groups, c.Tuning.LeaderRest = 3, 5*time.Second }
+		nodes := s.form(3)
+		drain := func(on bool) {
+			nodes[1].Fitness().Drain(on)
+			nodes[2].Fitness().Drain(on)
+		}
+		leadsAll := func() bool { return nodes[0].Leads(1) && nodes[0].Leads(2) && nodes[0].Leads(3) }
+		drain(true)
+		s.until("one leads all groups", leadsAll)
+		s.starve(nodes[1], 300*ms)
+		drain(false)
+		s.pass(starvedMemory)
+		require.True(t, leadsAll())
+		s.until("it hands one over", func() bool { return !leadsAll() })
+	})
+}
+
 func TestStarvedLeaderIsReplacedWhenItDies(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
 		s.form(3)
