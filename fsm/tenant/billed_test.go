@@ -97,19 +97,19 @@ func TestBilled(t *testing.T) {
 	require.Equal(t, hashOf(t, r.m), hashOf(t, twin.m))
 }
 
-// TestLongCommandsStayOutOfTheLog checks license.MaxLength, and that a command which is in a log despite it is applied.
+// TestLongCommandsStayOutOfTheLog checks license.MaxLength in format 5, and that a command which is in a log despite it is applied.
 func TestLongCommandsStayOutOfTheLog(t *testing.T) {
 	r := newRig(t, fsm.Options{})
 	const account = core.TenantID("@vector-de")
-	r.apply(encode(license.OpTenant.Op, account, 1, &license.PutTenant{Epoch: 1}))
+	r.apply(encodeIn(5, license.OpTenant.Op, account, 1, &license.PutTenant{Epoch: 1}))
 	by, long := license.By{Platform: true}, sampleInvoice()
 	long.Lines = make([]license.InvoiceLine, 65_537)
 	body := bytes.Repeat([]byte(" "), 65_537)
 	for _, command := range [][]byte{
-		encode(license.OpIssueInvoice.Op, account, 1, &license.IssueInvoice{By: by, Invoice: long}),
-		encode(license.OpIssueInvoice.Op, account, 1, &license.IssueInvoice{By: by, Invoice: sampleInvoice(), Body: body}),
-		encode(license.OpResendInvoice.Op, account, 1, &license.ResendInvoice{By: by, ID: long.ID, Body: body}),
-		encode(license.OpVoidInvoice.Op, account, 1, &license.VoidInvoice{By: by, ID: long.ID, Mirror: sampleInvoice(), Body: body}),
+		encodeIn(5, license.OpIssueInvoice.Op, account, 1, &license.IssueInvoice{By: by, Invoice: long}),
+		encodeIn(5, license.OpIssueInvoice.Op, account, 1, &license.IssueInvoice{By: by, Invoice: sampleInvoice(), Body: body}),
+		encodeIn(5, license.OpResendInvoice.Op, account, 1, &license.ResendInvoice{By: by, ID: long.ID, Body: body}),
+		encodeIn(5, license.OpVoidInvoice.Op, account, 1, &license.VoidInvoice{By: by, ID: long.ID, Mirror: sampleInvoice(), Body: body}),
 	} {
 		var refusal license.InvoiceResult
 		require.NotNil(t, r.m.Admit(r.now, command))
@@ -118,10 +118,11 @@ func TestLongCommandsStayOutOfTheLog(t *testing.T) {
 		require.Contains(t, refusal.Detail, "limit exceeded")
 		r.apply(command)
 	}
-	require.NotNil(t, r.m.Admit(r.now, encode(license.OpMailWeek.Op, account, 1, &license.MailWeek{Today: body})))
-	require.Nil(t, r.m.Admit(r.now, encode(license.OpPutClientCRL.Op, account, 1, &license.PutClientCRL{Serials: body})))
-	require.Nil(t, r.m.Admit(r.now, encode(license.OpReceive.Op, "", 0, &license.Page{Records: []license.Record{{Value: body}}})))
-	require.Nil(t, r.m.Admit(r.now, encode(license.OpIssueInvoice.Op, account, 1, &license.IssueInvoice{By: by, Invoice: sampleInvoice(), Body: body[1:]})))
+	require.NotNil(t, r.m.Admit(r.now, encodeIn(5, license.OpMailWeek.Op, account, 1, &license.MailWeek{Today: body})))
+	require.Nil(t, r.m.Admit(r.now, encodeIn(5, license.OpPutClientCRL.Op, account, 1, &license.PutClientCRL{Serials: body})))
+	require.Nil(t, r.m.Admit(r.now, encodeIn(5, license.OpReceive.Op, "", 0, &license.Page{Records: []license.Record{{Value: body}}})))
+	require.Nil(t, r.m.Admit(r.now, encodeIn(5, license.OpIssueInvoice.Op, account, 1, &license.IssueInvoice{By: by, Invoice: sampleInvoice(), Body: body[1:]})))
+	require.Nil(t, r.m.Admit(r.now, encodeIn(6, license.OpMailWeek.Op, account, 1, &license.MailWeek{Today: body})))
 }
 
 // TestCapCountsEveryCurrency checks that a cap on a key's uses counts those charged in any

@@ -85,7 +85,7 @@ func (l *loader) take(key, value []byte) error {
 	case err != nil:
 		return err
 	case kind.prefix != layout.PrefixTenant && number > 0 && int(number) <= len(l.s.byNumber) && l.s.byNumber[number-1].arrival != nil:
-		return l.s.byNumber[number-1].arrival.keep(key, value, l.s.Now)
+		return l.s.byNumber[number-1].arrival.keep(key, value, l.s.Now, l.s.Format)
 	case kind.prefix == layout.PrefixEnded:
 		return l.ended(key, value)
 	}

@@ -46,9 +46,9 @@ func (o *operation) tooLong() msgp.Marshaler {
 }
 
 // checkDelivery checks a delivery that arrives with a tenant. Release 1.1.0 refuses a copy with a longer payload, and all replicas must agree.
-func checkDelivery(value []byte) error {
+func checkDelivery(value []byte, f fsm.Format) error {
 	var o license.Outgoing
-	if err := txn.Decode(&o, value); err != nil || len(o.Payload) <= license.MaxLength {
+	if err := txn.Decode(&o, value); err != nil || f > 5 || len(o.Payload) <= license.MaxLength {
 		return err
 	}
 	return msgp.ErrLimitExceeded

@@ -148,9 +148,9 @@ func TestArrivalForgetsWhatARangeDeletes(t *testing.T) {
 	ended := func(n int64) []byte { return stored.EndedKey(nil, n, 1, 0) }
 	for n := range int64(4) {
 		value := txn.Append(nil, &stored.Lease{ID: uint64(n)}, fsm.LatestFormat)
-		require.NoError(t, a.keep(live(n), value, 0))
-		require.NoError(t, a.keep(ended(n), value, 0))
-		require.Error(t, a.keep(live(n+1), value, 0), "under another's key")
+		require.NoError(t, a.keep(live(n), value, 0, fsm.LatestFormat))
+		require.NoError(t, a.keep(ended(n), value, 0, fsm.LatestFormat))
+		require.Error(t, a.keep(live(n+1), value, 0, fsm.LatestFormat), "under another's key")
 	}
 	a.drop(1, live(1), live(3))
 	a.drop(1, ended(0), ended(2))

@@ -42,7 +42,7 @@ func newArrival(pages uint64) *arrival {
 }
 
 // keep decodes a record, if it is of those kinds. An empty value deletes it.
-func (a *arrival) keep(key, value []byte, now int64) error {
+func (a *arrival) keep(key, value []byte, now int64, f fsm.Format) error {
 	switch {
 	case key[0] == layout.PrefixLease && len(key) == 13:
 		id, r := binary.BigEndian.Uint64(key[5:]), &stored.Lease{}
@@ -67,7 +67,7 @@ func (a *arrival) keep(key, value []byte, now int64) error {
 		}
 		container.SetList(a.ended, string(key), intents)
 	case len(value) > 0 && (key[0] == layout.PrefixDelivery || key[0] == layout.PrefixArriving && !bytes.HasSuffix(key, make([]byte, 8))):
-		return checkDelivery(value) // only checked: they are few
+		return checkDelivery(value, f) // only checked: they are few
 	}
 	return nil
 }
@@ -199,7 +199,7 @@ func (m *Machine) storePage(t *tenant, p *license.Page) error {
 		if key == nil {
 			return fmt.Errorf("%w: key %x", errCopy, r.Key)
 		}
-		if err := t.arrival.keep(key, r.Value, m.state.Now); err != nil {
+		if err := t.arrival.keep(key, r.Value, m.state.Now, m.state.Format); err != nil {
 			return fmt.Errorf("%w: key %x: %w", errCopy, r.Key, err)
 		}
 		switch {

@@ -408,3 +408,15 @@ func TestRulesUnderAnotherSpellingAreRefused(t *testing.T) {
 		turnDown(d, license.OpSeatRules, &license.PutSeatRules{By: platform, Rules: rules}, core.InvalidField, core.WhySpelled.In("product_id", known))
 	}
 }
+
+func TestFallbackTakesTokensBeforeItsOwnOverage(t *testing.T) {
+	d := poolDesk(t)
+	d.tokens("tokens", 4, 0)
+	d.provide("mesher", 0, 1, licensedProduct("mesher"), priced(500))
+	c := d.wishFor("solver", "ann", 1)
+	c.Options = &license.CheckoutOptions{Fallbacks: []string{"mesher"}}
+	lease := carryOut(d, license.OpCheckout, c).Lease
+	require.EqualValues(t, "mesher", lease.ProductID)
+	require.EqualValues(t, "tokens", lease.LicenseID)
+	require.Zero(t, d.cost("2026-11"))
+}

@@ -158,7 +158,7 @@ const (
 	// id: longer than any request's deadline.
 	RequestIDMemory = 60 * time.Second
 	// ContinueUseWithin is how long after a lease has expired the same key and user can continue
-	// its overage use without a new charge.
+	// its overage use without a new charge. A Replacement can for EndedLeaseMemory.
 	ContinueUseWithin = 10 * time.Minute
 
 	// MaxClockOffset is how far a node's clock may differ from those of most of its peers.

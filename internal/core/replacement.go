@@ -41,6 +41,10 @@ func ParseReplacement(key []byte) (Replacement, bool) {
 	return Replacement{lease, time.Duration(seconds) * time.Second}, notLease == nil && notSeconds == nil
 }
 
+// Restarts reports whether the checkout is that of a program that has started again, which names a TTL of 0. Such a checkout is never refused
+// for how the lease has ended, and may wait.
+func (r Replacement) Restarts() bool { return r.TTL == 0 }
+
 // Follows reports whether a lease that expired or crashed, with so much left of its TTL, may be replaced: its program had been silent
 // for a whole TTL. Otherwise somebody gave away the seat of a running program.
 func (r Replacement) Follows(ttl, left time.Duration) bool {

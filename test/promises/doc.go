@@ -26,4 +26,5 @@
 //	go test ./test/promises -run TestPromises -seeds 10000     # more
 //	go test ./test/promises -run TestPromises -weights         # all of them with weights and jobs
 //	go test ./test/promises -run TestPromises -seed 42 -seeds 1
+//	go test ./test/promises -run TestOutages -outages 5000     # each against a twin whose line stays up
 package promises

@@ -55,20 +55,11 @@ func (w *world) apply(g *group, commands ...[]byte) [][]byte {
 	if w.trace != nil {
 		state := w.hash().Hash
 		for _, result := range results {
-			must(w.trace.Write(withoutShortage(result)))
+			must(w.trace.Write(result))
 		}
 		must(w.trace.Write(state[:]))
 	}
 	return results
-}
-
-// withoutShortage returns a result without the figures of a refusal, which only word it. Format 4 has all other fields.
-func withoutShortage(result []byte) []byte {
-	var r license.LeaseResult
-	if _, err := r.UnmarshalMsg(result); err != nil || !slices.Equal(must(r.MarshalMsg(nil)), result) {
-		return result
-	}
-	return must(fsm.Append(nil, &r, 4))
 }
 
 // encode builds a command or query of the customer, or without a name one of the whole group.
@@ -100,10 +91,6 @@ func do[P, R any, PM fsm.Message[P], RM fsm.Result[R]](w *world, c license.Comma
 func ask[P, R any, PM fsm.Message[P], RM fsm.Message[R]](w *world, q license.Query[P, R], payload PM) (reply R) {
 	encoded := must(w.home.Query(w.encode(q.Op, customer, payload)))
 	must(RM(&reply).UnmarshalMsg(encoded))
-	if named, ok := any(reply).(license.NamedUsers); ok && named.Code == core.OK { // the digests are older than Placeless
-		named.Detail = ""
-		encoded = must(fsm.Append(nil, &named, w.format))
-	}
 	if w.trace != nil {
 		must(w.trace.Write(encoded))
 	}

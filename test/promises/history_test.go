@@ -252,6 +252,17 @@ func (a *author) outage() step {
 	return step{fmt.Sprint("there is no leader for ", duration(millis)), func(w *world) { w.outage(millis) }}
 }
 
+// withLineDown adds to a history three outages of the customer's line, each of which outlasts the leases.
+func withLineDown(steps []step, seed uint64) []step {
+	a := &author{Rand: rand.New(rand.NewPCG(seed, 2))}
+	for range 3 {
+		millis := pick(a, ttl+minute, ttl+3*hour, ttl+30*hour)
+		down := step{fmt.Sprint("the line is down for ", duration(millis)), func(w *world) { w.lineDown(millis, seed) }}
+		steps = slices.Insert(steps, 10+a.IntN(len(steps)-10), down)
+	}
+	return steps
+}
+
 func (a *author) restart() step {
 	return pick(a, step{"the machine restarts", func(w *world) { w.restart(false) }},
 		step{"the machine is restored from a snapshot", func(w *world) { w.restart(true) }},

@@ -2,6 +2,7 @@ package promises
 
 import (
 	"cmp"
+	"math/rand/v2"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
@@ -102,7 +103,7 @@ func (w *world) request(p *program, continues bool) license.LeaseResult {
 	if options.Continues = continues; options.Waits {
 		w.waited = w.now
 	}
-	if wish.Options = &options; !options.Waits && options.Project == "" && options.BorrowMillis == 0 && options.Fallbacks == nil && options.With == nil {
+	if wish.Options = &options; !options.Waits && options.Project == "" && options.BorrowMillis == 0 && options.Fallbacks == nil && options.With == nil && options.Replaces == 0 {
 		wish.Options = nil
 	}
 	return try(w, license.OpCheckout, &wish)
@@ -281,6 +282,23 @@ func (w *world) crash(p *program, returns bool) {
 		for i, part := range p.job {
 			part.again, again.job[i].earlier = again.job[i], part
 		}
+	}
+}
+
+// lineDown lets time pass in which no program reaches the leader. Then those whose leases have expired come back, in any order.
+func (w *world) lineDown(millis int64, seed uint64) {
+	cutOff := slices.DeleteFunc(slices.Clone(w.programs), func(p *program) bool { return p != p.job[0] || !p.beats() || p.lost })
+	for _, p := range w.programs {
+		p.dead = p.dead || !p.lease.Borrowed()
+	}
+	w.pass(w.now + millis)
+	r := rand.New(rand.NewPCG(seed, 0))
+	for _, i := range r.Perm(len(cutOff)) {
+		p, how := *cutOff[i], []comeback{regains, replaces, restarts}[r.IntN(3)]
+		w.say("%s %s", p.name, how)
+		p.wish = how.replacing(p.lease.ID, p.wish)
+		w.start(p)
+		p.wish.Options.Replaces, p.wish.Options.Regains = 0, false // for its next start
 	}
 }
 

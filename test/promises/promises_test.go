@@ -21,8 +21,8 @@ var (
 	examples  = flag.Int("examples", 1, "how many histories to shrink and print for each kind of breach")
 )
 
-// TestPromises lives through histories in the latest format. Every fourth begins in format 2, and every eighth in format 4.
-// Every third has weights and jobs.
+// TestPromises lives through histories in the latest format. Every fourth begins in format 2, and every eighth in format 4 or 5.
+// Every third has weights and jobs, and in every second the customer's line goes down.
 func TestPromises(t *testing.T) {
 	found := map[string][]uint64{}
 	count := *seeds
@@ -34,9 +34,12 @@ func TestPromises(t *testing.T) {
 		if seed%4 == 0 {
 			v.format = 2
 		} else if seed%8 == 2 {
-			v.format = 4
+			v.format = 4 + fsm.Format(seed/8%2)
 		}
 		steps := history(seed, v.format != v.finalFormat, seed%3 == 0 || *weighs)
+		if seed%2 == 1 {
+			steps = withLineDown(steps, seed)
+		}
 		if b, _ := judge(steps, v); b != nil {
 			kind := b.promise + ": " + b.what
 			if found[kind] = append(found[kind], seed); len(found[kind]) <= *examples {

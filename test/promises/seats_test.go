@@ -224,7 +224,7 @@ func (w *world) withoutIdle(product core.ProductID) []license.Lease {
 // mayPay reports whether nothing speaks against overage for a program.
 func (w *world) mayPay(p *program) bool {
 	s := &w.settings
-	return p.wish.AllowOverage && p.wish.Options.BorrowMillis == 0 && !s.DenyOverage && !s.DenyKept && len(s.Caps) == 0 &&
+	return p.wish.AllowOverage && !p.job[0].wish.Options.Regains && p.wish.Options.BorrowMillis == 0 && !s.DenyOverage && !s.DenyKept && len(s.Caps) == 0 &&
 		!(s.DenyWaiting && p.wish.Options.Waits)
 }
 

@@ -13,9 +13,10 @@ import (
 // request is a checkout, or the preview of one.
 type request struct {
 	*license.Checkout
-	tenant  *Tenant
-	key     *keys.Key
-	preview bool
+	tenant   *Tenant
+	key      *keys.Key
+	preview  bool
+	replaced []*former // one for each part of its job, as far as it replaces any
 }
 
 // Checkout grants seats, queues the caller or refuses.
@@ -140,7 +141,7 @@ func (e *Engine) countRate(r request) (rate license.Rate, exceeded bool) {
 // findSeats answers a request that has been admitted.
 func (e *Engine) findSeats(r request) error {
 	if r.Options != nil && !r.preview {
-		if refused, err := e.refuseReplacement(r); refused || err != nil {
+		if refused, err := e.findReplaced(&r); refused || err != nil {
 			return err
 		}
 		answered := e.borrowAgain(r)

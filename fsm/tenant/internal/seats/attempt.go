@@ -89,6 +89,9 @@ func (e *Engine) newAttempt(r request, ticket *Hold) *attempt {
 	}
 	a.want = want{Requester: rules.NewRequester(k, c.User, e.person, c.Caller.Hostname, a.options.Project), count: c.Count, borrowMillis: a.options.BorrowMillis, ticket: ticket, preview: r.preview}
 	a.site, a.regains = isSite(c.Caller.Fingerprint), a.options.Regains
+	if len(r.replaced) > 0 {
+		a.replaced = r.replaced[0]
+	}
 	mustWait := a.options.Waits && t.Settings.DenyWaiting
 	a.Version, a.overage = e.Decider.versionOf(c), c.AllowOverage && !a.borrows() && !mustWait
 	a.by, a.quote.code, a.quote.detail = e.addProduct(a, c.ProductID)
@@ -188,18 +191,23 @@ func (e *Engine) checkOutInFull(r request) error {
 // tryFallbacks tries the fallbacks that share a pool with an earlier product, since try quotes only one product per pool.
 func (e *Engine) tryFallbacks(a *attempt) bool {
 	for i := 1; i < len(a.Products); i++ {
-		rest, who := *a, *a.Requester
-		who.Products = a.Products[i:]
-		rest.Requester, rest.matched = &who, nil
-		rest.pools = slices.DeleteFunc(slices.Clone(a.pools), func(p *Pool) bool {
-			return !p.ServesAs(&who, who.Products[0]) || p.ServesAs(a.Requester, who.Products[0])
-		})
-		granted := e.try(&rest)
+		granted := e.try(a.fallingBack(i))
 		if granted {
 			return true
 		}
 	}
 	return false
+}
+
+// fallingBack returns an attempt for the i-th of its products, in the pools that would serve it with an earlier one.
+func (a *attempt) fallingBack(i int) *attempt {
+	rest, who := *a, *a.Requester
+	who.Products = a.Products[i:]
+	rest.Requester, rest.matched = &who, nil
+	rest.pools = slices.DeleteFunc(slices.Clone(a.pools), func(p *Pool) bool {
+		return !p.ServesAs(&who, who.Products[0]) || p.ServesAs(a.Requester, who.Products[0])
+	})
+	return &rest
 }
 
 // expireOverdueFor ends the overdue leases of an attempt's pools, and returns how many.
@@ -240,9 +248,16 @@ func (e *Engine) refuseAttempt(a *attempt) {
 	}
 }
 
-// choose returns the pool that would serve a checkout without a ticket, preferring committed seats of any pool, and then the cheapest overage.
-// If there is none, it returns nil and leaves the refusal in the attempt.
+// choose returns the pool that would serve a checkout without a ticket, preferring overage that it has paid for, then committed seats of any pool,
+// and then the cheapest overage. If there is none, it returns nil and leaves the refusal in the attempt.
 func (qu *queue) choose(a *attempt) (served *Pool, best quote) {
+	for _, p := range a.pools {
+		if len(a.pools) > 1 && qu.decider.paidOverageOf(p, &a.want) > 0 {
+			if q := qu.decider.quote(p, &a.want, qu.aheadOfPosition(p, a.position(p), &a.want)); q.grantsOverage() && q.uses == 0 {
+				return p, q
+			}
+		}
+	}
 	for _, p := range a.pools {
 		kept := qu.aheadOfPosition(p, a.position(p), &a.want)
 		q := qu.decider.quote(p, &a.want, kept)
@@ -269,6 +284,12 @@ func (e *Engine) try(a *attempt) bool {
 	served, best := e.queue.choose(a)
 	if served == nil {
 		return false
+	}
+	if i := slices.Index(a.Products, string(best.product(served))); i > 0 && best.uses > 0 && e.Has(fallbacksCommitted) {
+		rest := a.fallingBack(i)
+		if p, q := e.queue.choose(rest); p != nil && q.overage == 0 {
+			a, served, best = rest, p, q
+		}
 	}
 	if a.preview {
 		e.result = wouldGrant(best.product(served), best.overage)
@@ -308,8 +329,8 @@ func (e *Engine) seat(p *Pool, a *attempt, q *quote) {
 	l := e.Ledger.grant(p.tenant, a.Key, lic, a.checkout.Checkout, q.commit, q.overage, x)
 	e.Ledger.nameFor(l)
 	p.notePassing(l)
-	e.refunds.granted(l, q.credited)
-	e.meters.beginUse(l, q.overage-q.paid-q.credited)
+	e.refunds.granted(l, max(q.credited, q.resumed), a.replaced)
+	e.meters.beginUse(l, q.overage-q.paid-q.credited, a.freeMillisOf(p, q))
 	e.refunds.changed(l, leaseChange{kind: metered})
 	e.result = license.LeaseResult{Lease: e.Decider.Public(l)}
 	e.result.Lease.ExpiresMillis = l.expires

@@ -48,7 +48,7 @@ func (e *Engine) checkOutPlain(r request, lic *supply.License) error {
 		return nil
 	}
 	l := e.Ledger.grant(t, k, lic, c, commit, overage, nil)
-	e.refunds.granted(l, credited)
+	e.refunds.granted(l, credited, nil)
 	if charged := overage - credited; charged > 0 {
 		e.Charges.charge(lic, l, l.cause(), charged)
 	}
@@ -65,12 +65,18 @@ func (e *Engine) checkOutPlain(r request, lic *supply.License) error {
 // again.
 func (d Decider) seats(t *Tenant, k *keys.Key, lic *supply.License, c *license.Checkout) (commit, overage, credited int64, code core.Code) {
 	allow := c.AllowOverage && !t.Settings.DenyOverage
-	commit, overage, code = PoolOf(lic).taken().Grant(PoolOf(lic).Limit(), c.Count, allow)
+	p := PoolOf(lic)
+	h, taken := holder{p, k, c.User}, p.taken()
+	commit, overage, code = taken.Grant(p.Limit(), c.Count, allow)
+	if code == core.OK && allow && len(t.credits) > 0 {
+		commit, overage = overageFirst(taken, p.Limit(), commit, overage, d.paidOverage(h, lic.ProductID, nil))
+	}
 	if code != core.OK || overage == 0 {
 		return commit, overage, 0, code
 	}
-	credited = min(overage, d.credit(holder{PoolOf(lic), k, c.User}, c.Caller.Hostname))
-	if charged := overage - credited; charged > 0 && d.capPassed(k, PoolOf(lic), lic.ProductID, []stored.Allocation{{License: lic.Number(), Commit: commit, Overage: overage}}, charged) {
+	credits, _ := d.creditsFor(h, c.Caller.Hostname, lic.ProductID, nil)
+	credited = min(overage, seatsOf(credits))
+	if charged := overage - credited; charged > 0 && d.capPassed(k, p, lic.ProductID, []stored.Allocation{{License: lic.Number(), Commit: commit, Overage: overage}}, charged) {
 		return 0, 0, 0, core.OverageCapReached
 	}
 	return commit, overage, credited, core.OK

@@ -102,9 +102,11 @@ type refunds struct {
 	leases  *Leases
 	pools   improver
 
-	credits   container.Queue[*credit] // ordered by expiry
-	continued bool                     // a lease of its own pool has continued the one that is dying
-	charged   map[uint64]bool          // leases, for nextInLine
+	credits        container.Queue[*credit] // ordered by expiry
+	recent         container.Queue[*credit] // those that may be in Tenant.credits
+	continued      bool                     // a lease of its own pool has continued the one that is dying
+	continuedSeats int64                    // with so many seats
+	charged        map[uint64]bool          // leases, for nextInLine
 }
 
 // improver gives a lease better seats than its overage.

@@ -44,5 +44,12 @@ const (
 	shortageCounted   supply.Behavior = 5 // a refusal for lack of seats has their numbers
 )
 
+// Format 6.
+const (
+	replacementContinues supply.Behavior = 6 // a checkout continues the use of the lease that it replaces, see replacement.go
+	overageAgain         supply.Behavior = 6 // who continues paid overage gets overage before committed seats
+	fallbacksCommitted   supply.Behavior = 6 // a fallback takes committed seats of a pool that is too small for an earlier product, before overage elsewhere
+)
+
 // has is Moment.Has, for code that only has a tenant.
 func (t *Tenant) has(b supply.Behavior) bool { return supply.Behavior(*t.Rules.Format) >= b }

@@ -10,12 +10,12 @@ import (
 )
 
 func (t *Tenant) sortedCredits() []*credit {
-	var credits []*credit
+	credits := slices.Collect(maps.Values(t.creditOf))
 	for _, list := range t.credits {
 		credits = append(credits, list...)
 	}
 	slices.SortFunc(credits, func(a, b *credit) int { return cmp.Compare(a.sequence, b.sequence) })
-	return credits
+	return slices.Compact(credits)
 }
 
 // HashLeases adds a tenant's leases, credits and open charges to the hash of the state.

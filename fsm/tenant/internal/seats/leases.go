@@ -46,7 +46,7 @@ func (ls *Leases) reallocate(l *Lease, allocations []stored.Allocation) {
 
 // retypeAs is reallocate for a lease that may get its first overage. The free minutes count from when the lease was issued.
 func (ls *Leases) retypeAs(l *Lease, allocations []stored.Allocation) {
-	if until := l.issued + int64(l.pool.Metering.FreeMinutes)*60_000; l.overage == 0 && until > ls.Now {
+	if until := l.issued + l.pool.freeMillis(); l.overage == 0 && until > ls.Now {
 		ls.ledger.changeLease(l, func(x *stored.Extra) { x.FreeUntilMillis = until })
 	}
 	ls.reallocate(l, allocations)

@@ -31,10 +31,8 @@ func (e *Engine) Forget(t *Tenant) {
 			e.Ledger.Intents.Drop(l.key, l.intent, l.id)
 		}
 	}
-	for _, list := range t.credits { // in any order: the queue skips credits without seats
-		for _, c := range list {
-			c.seats = 0
-		}
+	for _, c := range t.sortedCredits() { // the queues skip credits without seats
+		c.seats = 0
 	}
 	e.Ledger.forgetChanges(t)
 }
@@ -127,7 +125,7 @@ func (t *Tenant) loadCredit(value []byte) error {
 	}
 	trackCredit(&credit{
 		sequence: r.Sequence, tenant: t, seats: r.Seats, ended: r.EndedMillis,
-		holder: holder{PoolOf(lic), k, r.User}, hostname: r.Hostname, lease: r.Lease, weighed: r.Weighed,
+		holder: holder{PoolOf(lic), k, r.User}, hostname: r.Hostname, lease: r.Lease, weighed: r.Weighed, free: r.Free, shareKey: r.ShareKey,
 	})
 	return nil
 }
@@ -214,6 +212,7 @@ func (e *Engine) Loaded(tenants ...*Tenant) {
 	byEnd := func(a, b *credit) int { return cmp.Compare(a.ended, b.ended) }
 	slices.SortStableFunc(all, byEnd)
 	e.refunds.credits.Merge(all, byEnd)
+	e.refunds.recent.Merge(all, byEnd)
 }
 
 // LoadPool loads a pool record and merges the pools of the product's licenses, which must still be empty.

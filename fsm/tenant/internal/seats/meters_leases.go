@@ -14,10 +14,12 @@ import (
 // countedSeats returns the overage seats of a lease that counts, less those that are exempt.
 func (l *Lease) countedSeats() int64 { return int64(l.overage) - l.extra.Exempt }
 
-// beginUse charges a new lease, at once or after its free minutes. uses applies only if the pool counts overage by use.
-func (ms *meters) beginUse(l *Lease, uses int64) {
-	terms := &l.pool.Metering
-	if terms.Unit != core.UnitUse {
+// freeMillis returns a pool's free minutes.
+func (p *Pool) freeMillis() int64 { return int64(p.Metering.FreeMinutes) * 60_000 }
+
+// beginUse charges a new lease, at once or after it has been free for a while. uses applies only if the pool counts overage by use.
+func (ms *meters) beginUse(l *Lease, uses, freeMillis int64) {
+	if l.pool.Metering.Unit != core.UnitUse {
 		uses = int64(l.overage)
 	}
 	if uses == 0 {
@@ -25,8 +27,8 @@ func (ms *meters) beginUse(l *Lease, uses int64) {
 	}
 	ms.ledger.changeLease(l, func(x *stored.Extra) {
 		x.Uncounted = uses
-		if terms.FreeMinutes > 0 {
-			x.FreeUntilMillis = ms.Now + int64(terms.FreeMinutes)*60_000
+		if freeMillis > 0 {
+			x.FreeUntilMillis = ms.Now + freeMillis
 		}
 	})
 	ms.meterLease(l, ms.Now)

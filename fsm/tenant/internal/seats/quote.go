@@ -24,7 +24,8 @@ type want struct {
 	inTurn       bool  // it passes no ticket, even in format 4
 	transfers    bool  // it is a lease in transfer from another pool
 
-	earlier []placing // the parts of its job that have their seats on trial
+	earlier  []placing // the parts of its job that have their seats on trial
+	replaced *former   // nil: it replaces no lease
 
 	matched *Pool // the pool for which match is cached
 	match   rules.Match
@@ -89,6 +90,8 @@ type quote struct {
 	credited        int64 // of overage: uses whose leases have expired
 	uses            int64 // of overage: what caps count
 	kept            int64 // of overage: for lack of committed seats that are kept for others
+	resumed         int64 // of overage: credit that it takes under a meter of time
+	counted         bool  // that is all of its overage, and was past its free minutes
 
 	weight       *supply.Weight // nil: it is of the pool's own product
 	match        rules.Match
@@ -238,6 +241,26 @@ func (d Decider) quote(p *Pool, w *want, before *ahead) quote {
 	if q.code != core.OK {
 		return q
 	}
+	usual := d.allocated(p, w, own, before, q)
+	q.commit, q.overage = overageFirst(taken, e, q.commit, q.overage, d.paidOverageOf(p, w))
+	if q.overage > usual.overage && usual.code == core.OK {
+		if again := d.allocated(p, w, own, before, q); again.code == core.OK && again.uses <= usual.uses { // a person's period may be over
+			return again
+		}
+	}
+	return usual
+}
+
+// paidOverageOf is paidOverage for a want. A ticket or a transfer has none.
+func (d Decider) paidOverageOf(p *Pool, w *want) int64 {
+	if len(p.tenant.creditOf) == 0 || !w.overage || p.tenant.Settings.DenyOverage || w.ticket != nil || w.transfers {
+		return 0
+	}
+	return d.paidOverage(holder{p, w.Key, w.Sent}, p.ProductFor(w.Requester), w.replaced) - w.creditedBefore(p)
+}
+
+// allocated completes a quote that has its numbers of seats.
+func (d Decider) allocated(p *Pool, w *want, own []*Hold, before *ahead, q quote) quote {
 	q.allocations = d.allocationsFor(q.licenses, core.Pool{Commit: q.commit, Overage: q.overage}, own, before)
 	p.beginShare(w, &q)
 	return d.priced(p, w, own, q)
@@ -253,19 +276,23 @@ func (d Decider) priced(p *Pool, w *want, own []*Hold, q quote) quote {
 		paid, offered = paid+h.Paid, offered+h.Uses
 	}
 	q.paid = min(q.overage, paid)
-	h := holder{p, w.Key, w.Sent}
-	credit := max(0, d.credit(h, w.SentHost)-w.creditedBefore(p))
-	for _, c := range h.creditsElsewhere(q.product(p)) {
+	here, elsewhere := d.creditsFor(holder{p, w.Key, w.Sent}, w.SentHost, q.product(p), w.replaced)
+	credit := max(0, seatsOf(here)-w.creditedBefore(p))
+	for _, c := range elsewhere {
 		credit += c.seats * (w.seatsIn(p) / w.count) / c.weight().Units
 	}
 	q.credited = min(q.overage-q.paid, credit)
-	if w.regains && q.overage > q.paid+q.credited {
+	if w.regains && !d.regainable(p, w, &q) {
 		return q.refused(core.OverageDeclined, core.WhyNotContinued.Text())
-	} else if !w.regains && p.Timed() && d.Has(meteredRegain) {
+	}
+	if p.Timed() && !w.transfers && d.Has(replacementContinues) {
+		q.resumed, q.counted = q.credited, q.credited == q.overage && !here[0].free
+	}
+	if !w.regains && p.Timed() && d.Has(meteredRegain) {
 		q.credited = 0
 	}
 	if p.Merged() {
-		q.kept = min(q.overage-q.paid-q.credited, max(0, p.notInUse(q.licenses).Commit-q.commit))
+		q.kept = min(q.overage-q.paid-max(q.credited, q.resumed), max(0, p.notInUse(q.licenses).Commit-q.commit))
 	}
 	if q.kept > 0 && p.tenant.Settings.DenyKept {
 		return q.refused(core.OverageDeclined, core.WhyOverageWhileKept.Text())

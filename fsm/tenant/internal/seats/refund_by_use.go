@@ -158,7 +158,7 @@ func (rf *refunds) chargedUntil(c *openCharge) (int64, error) {
 // endCharge updates the lease of a refunded charge. A live lease takes over committed seats. An ended lease loses its credit for those uses.
 func (rf *refunds) endCharge(dead *Lease, c *openCharge, uses, committed int64) {
 	t := dead.pool.tenant
-	rf.continued = true
+	rf.continued, rf.continuedSeats = true, rf.continuedSeats+uses
 	if later := dead.pool.lease(c.lease); later != nil {
 		rf.commitSeats(later, dead, min(committed, later.paidOverage()))
 		return
@@ -166,12 +166,10 @@ func (rf *refunds) endCharge(dead *Lease, c *openCharge, uses, committed int64) 
 	if c.holder != dead.holder() {
 		rf.relieve(t.restartOf(c.holder.user, c.lease), committed)
 	}
-	for _, credit := range t.credits[c.holder] {
-		if credit.lease == c.lease {
-			uses -= rf.takeCredit(credit, uses)
-		}
+	if credit := t.creditOf[c.lease]; credit != nil && credit.holder == c.holder {
+		rf.takeCredit(credit, uses)
+		t.dropSpent(c.holder)
 	}
-	t.dropSpent(c.holder)
 }
 
 // continueMetered passes a dead lease's seats to its holder's metered leases that began while it was silent, including those in their free minutes. They
@@ -214,7 +212,8 @@ func (rf *refunds) continueMetered(l *Lease, restarts []restart, commit, overage
 
 // continueUncounted lets a lease go on with committed seats and with paid overage of a dead one, in place of seats that are yet to be charged.
 func (rf *refunds) continueUncounted(l, dead *Lease, commit, paid int64) {
-	rf.Budget, rf.continued = rf.Budget-ChangeCost, true
+	rf.Budget -= ChangeCost
+	rf.continued, rf.continuedSeats = true, rf.continuedSeats+commit+paid
 	rf.ledger.changeLease(l, func(x *stored.Extra) { x.Uncounted = max(0, x.Uncounted-commit-paid) })
 	rf.commitSeats(l, dead, commit)
 }

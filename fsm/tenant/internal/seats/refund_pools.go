@@ -1,7 +1,6 @@
 package seats
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -131,25 +130,4 @@ func (rf *refunds) continueElsewhere(dead *Lease, away []restartElsewhere, open 
 		}
 	}
 	return nil
-}
-
-// weight returns the product that a credit's lease had, and its units.
-func (c *credit) weight() *stored.Weighed {
-	return cmp.Or(c.weighed, &stored.Weighed{Product: string(c.holder.pool.Lead().ProductID), Units: 1})
-}
-
-// creditsElsewhere returns a holder's credits for a product in other pools. Both pools must charge by use.
-func (h holder) creditsElsewhere(product core.ProductID) (all []*credit) {
-	t := h.pool.tenant
-	if len(t.credits) == 0 || !t.spansPools() || h.pool.Timed() {
-		return nil
-	}
-	for _, h.pool = range h.pool.siblings(product) {
-		for _, c := range t.credits[h] {
-			if !h.pool.Timed() && c.weight().Product == string(product) {
-				all = append(all, c)
-			}
-		}
-	}
-	return all
 }

@@ -1,10 +1,6 @@
 package seats
 
 import (
-	"slices"
-	"time"
-
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/container"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/layout"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -12,8 +8,8 @@ import (
 
 // leaseEvents is the interface through which the rest of the engine reports to crash refunds.
 type leaseEvents interface {
-	// granted is called when a lease gets seats of a pool. credited of them continue a use that has been charged.
-	granted(l *Lease, credited int64)
+	// granted is called when a lease gets seats of a pool. credited of them continue a use that has been charged, that of replaced unless it is nil.
+	granted(l *Lease, credited int64, replaced *former)
 	changed(l *Lease, c leaseChange)
 	// ended is called when a lease's seats are free and it is about to be closed.
 	ended(l *Lease)
@@ -36,9 +32,9 @@ const (
 	leftPool                      // its seats are free, and it is about to get some of another pool
 )
 
-func (rf *refunds) granted(l *Lease, credited int64) {
+func (rf *refunds) granted(l *Lease, credited int64, replaced *former) {
 	if credited > 0 {
-		rf.spendCredit(l, credited)
+		rf.spendCredit(l, credited, replaced)
 	}
 	if l.extra != nil && l.extra.FreeUntilMillis != 0 { // it comes from another pool
 		rf.noteOverage(l)
@@ -97,7 +93,7 @@ func (rf *refunds) ended(l *Lease) {
 
 func (rf *refunds) died(l *Lease, reason core.EndReason) error {
 	was := l.asMetered()
-	rf.continued = false
+	rf.continued, rf.continuedSeats = false, 0
 	restarts := rf.takeRestarts(l, l.orPlain().FreeUntilMillis == 0)
 	uncontinued, err := rf.handOver(l, restarts)
 	if err != nil {
@@ -116,6 +112,9 @@ func (rf *refunds) died(l *Lease, reason core.EndReason) error {
 	if restarts, err = rf.withOutage(l, withoutShared(&shared, restarts, was.ownSeats())); err != nil {
 		return err
 	}
+	if reason == core.EndExpired && rf.Has(replacementContinues) {
+		rf.noteExpiry(l, away)
+	}
 	open := l.pool.tenant.openCharges[l.user] // they are closed with the user's last lease
 	rf.leases.endLease(l, reason)
 	if err := rf.refundMetered(was, restarts, open); err != nil {
@@ -130,112 +129,9 @@ func (rf *refunds) died(l *Lease, reason core.EndReason) error {
 // A program that crashes and starts again is one use. Its holder may come back
 //
 //   - after the dead lease has expired: its overage seats are credit, which the next checkout takes
-//     instead of new charges;
+//     instead of new charges (credits.go);
 //   - before that, and be charged because the dead lease still has its seats: the charge is open, and
 //     is taken back when the dead lease expires. The later lease then takes its committed seats over.
-
-// credit is a number of overage seats whose use ended by expiry. They have been charged, and their
-// holder can continue the use free of charge.
-type credit struct {
-	sequence uint64
-	holder   holder
-	hostname string // must be the same in the first format
-	lease    uint64 // that ended; 0: unknown
-	weighed  *stored.Weighed
-	tenant   *Tenant
-	seats    int64
-	ended    int64 // Unix ms
-}
-
-// creditMemory is how long an expired overage use can be continued.
-const creditMemory = int64(core.ContinueUseWithin / time.Millisecond)
-
-// addCredit records overage seats of an expired lease as credit.
-func (rf *refunds) addCredit(l *Lease, seats int64) {
-	t := l.pool.tenant
-	t.CreditSequence++
-	rf.Host.TouchTenant(t)
-	c := &credit{sequence: t.CreditSequence, holder: l.holder(), hostname: l.hostname, lease: l.id, tenant: t, seats: seats, ended: rf.Now}
-	if rf.Has(oneSupply) {
-		c.weighed = l.weighed()
-	}
-	trackCredit(c)
-	rf.credits.Push(c)
-	rf.storeCredit(c)
-}
-
-// trackCredit adds a credit to its tenant's. The caller queues it.
-func trackCredit(c *credit) {
-	if c.tenant.credits == nil {
-		c.tenant.credits = make(map[holder][]*credit)
-	}
-	c.tenant.credits[c.holder] = append(c.tenant.credits[c.holder], c)
-}
-
-func (rf *refunds) storeCredit(c *credit) {
-	rf.keyBytes = layout.Key48(rf.keyBytes, layout.PrefixCredit, c.tenant.Number, c.sequence)
-	if c.seats == 0 {
-		rf.Store.Delete(rf.keyBytes)
-		return
-	}
-	rf.put(rf.keyBytes, c.record())
-}
-
-func (c *credit) record() *stored.Credit {
-	return &stored.Credit{
-		Sequence: c.sequence, License: c.holder.pool.Number(), Key: c.holder.key.Number,
-		User: c.holder.user, Hostname: c.hostname, Seats: c.seats, EndedMillis: c.ended, Lease: c.lease, Weighed: c.weighed,
-	}
-}
-
-// continues reports whether a checkout on a host can take the credit.
-func (d Decider) continues(c *credit, hostname string) bool {
-	return d.Has(restartRefunds) || c.hostname == hostname
-}
-
-// credit returns how many overage seats can be continued free of charge.
-func (d Decider) credit(h holder, hostname string) (seats int64) {
-	for _, c := range h.pool.tenant.credits[h] {
-		if d.continues(c, hostname) {
-			seats += c.seats
-		}
-	}
-	return seats
-}
-
-// spendCredit lets a new lease continue uses, oldest first. The lease takes over their open charges.
-func (rf *refunds) spendCredit(l *Lease, seats int64) {
-	t, h := l.pool.tenant, l.holder()
-	for _, c := range t.credits[h] {
-		if seats == 0 || !rf.decider.continues(c, l.hostname) {
-			continue
-		}
-		seats -= rf.takeCredit(c, seats)
-		if c.seats == 0 {
-			rf.inherit(t, l.user, c.lease, l.id)
-		}
-	}
-	t.dropSpent(h)
-	for _, c := range h.creditsElsewhere(l.Product()) {
-		if seats > 0 {
-			units := c.weight().Units
-			seats -= rf.takeCredit(c, (seats*units+l.units()-1)/l.units()) * l.units() / units
-			t.dropSpent(c.holder)
-		}
-	}
-}
-
-// takeCredit takes up to a given number of seats of a credit, and returns how many there were.
-func (rf *refunds) takeCredit(c *credit, seats int64) int64 {
-	seats = min(seats, c.seats)
-	c.seats -= seats
-	rf.storeCredit(c)
-	return seats
-}
-
-func (t *Tenant) dropSpent(h holder) {
-	container.SetList(t.credits, h, slices.DeleteFunc(t.credits[h], func(c *credit) bool { return c.seats == 0 }))
-}
 
 // openCharge is a charge to a holder who may have had another live lease of the license. It is taken
 // back if that lease turns out to have been dead.
@@ -306,17 +202,5 @@ func (rf *refunds) inherit(t *Tenant, user string, from, to uint64) {
 			c.lease = to
 			rf.storeOpenCharge(c)
 		}
-	}
-}
-
-// forgetCredits drops the credits that are spent or too old.
-func (rf *refunds) forgetCredits() {
-	for c, ok := rf.credits.Front(); ok && (c.seats == 0 || rf.Now-c.ended >= creditMemory); c, ok = rf.credits.Front() {
-		if c.seats > 0 { // it is its holder's oldest credit
-			container.SetList(c.tenant.credits, c.holder, c.tenant.credits[c.holder][1:])
-			c.seats = 0
-			rf.storeCredit(c)
-		}
-		rf.credits.Pop()
 	}
 }

@@ -1,11 +1,8 @@
 package seats
 
 import (
-	"time"
-
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/audit"
-	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/plant"
 )
@@ -101,26 +98,4 @@ func (e *Engine) asGranted(t *Tenant, l *Lease) license.Lease {
 // refuseEarlierTries prevents delayed earlier tries of a refused request from getting a seat.
 func (e *Engine) refuseEarlierTries(r request) {
 	e.StaleAttempts.RefuseEarlier(e.Store, r.key, r.Checkout, e.Now)
-}
-
-// refuseReplacement refuses a checkout that replaces a lease which was given back, with whichever key, and reports whether it did.
-func (e *Engine) refuseReplacement(r request) (bool, error) {
-	if o := r.Options; o.Replaces != 0 && o.Waits { // the lease could be given back meanwhile
-		e.refuseCheckout(r, nil, core.InvalidField, core.LayerNone, core.WhyReplacementWaits.In("wait_seconds"))
-		return true, nil
-	}
-	replacement := core.Replacement{Lease: r.Options.Replaces, TTL: time.Duration(r.Options.ReplacedTTLMillis) * time.Millisecond}
-	found, err := e.Ledger.findEnded(r.tenant, uint64(replacement.Lease))
-	if !found || ranOut(&e.Ledger.record, replacement, r.Options.ReplacedTTLMillis) {
-		return false, err
-	}
-	e.refuseCheckout(r, nil, core.LeaseReleased, core.LayerNone, core.WhyGivenBack.Text())
-	return true, nil
-}
-
-// ranOut reports whether a lease has ended only because its TTL passed. A TTL below the one that its program asked for means that
-// somebody between the two has shortened it.
-func ranOut(was *stored.Lease, by core.Replacement, askedTTLMillis int64) bool {
-	ttl, early := time.Duration(was.TTLMillis)*time.Millisecond, time.Duration(was.ExpiresMillis-was.EndedMillis)*time.Millisecond
-	return was.End == core.EndExpired && was.TTLMillis >= askedTTLMillis && by.Follows(ttl, early)
 }

@@ -36,9 +36,11 @@ type Tenant struct {
 	held    map[string]*Lease // the newest live lease of each user
 	seats   seatTables
 
-	credits     map[holder][]*credit     // oldest first
-	openCharges map[string][]*openCharge // by user, oldest first
-	restarts    map[string][]*restart    // by user, oldest first
+	credits       map[holder][]*credit     // the recent ones, oldest first
+	creditOf      map[uint64]*credit       // all of them, by the lease that ended
+	sharedCredits map[share][]*credit      // those whose seats could be shared, oldest first
+	openCharges   map[string][]*openCharge // by user, oldest first
+	restarts      map[string][]*restart    // by user, oldest first
 }
 
 // Owner is the host's side of a tenant, which provides its size limits.

@@ -189,7 +189,7 @@ func (ps *Pools) enterPool(l *Lease, p *Pool, w *want, q *quote) {
 	ps.ledger.changePool(l, p, x, q.allocations)
 
 	// 3. Count it in the new pool. A meter of time runs from now on, and a use is not charged again.
-	ps.refunds.granted(l, 0)
+	ps.refunds.granted(l, 0, nil)
 	ps.meters.meterLease(l, ps.Now)
 	ps.refunds.changed(l, leaseChange{kind: metered})
 	ps.queue.wakeSharers(p, w, q)

@@ -82,6 +82,8 @@ type Extra struct {
 	Weighed *Weighed   `since:"3"` // nil: it is of its pool's own product
 	Spelled string     `since:"3"` // its product as the checkout wrote it, if that is not the id
 	Job     Membership `since:"3"`
+
+	Continued int64 `since:"6"` // of an expired lease: the seats that later leases went on with, in place of paying for overage
 }
 
 // Weighed is the product and weight with which a lease was granted.
@@ -141,6 +143,16 @@ type Pool struct {
 	Kept    int64   `since:"4"` // free committed seats that are kept for tickets
 	Naming  Naming  `since:"4"`
 	Passing Passing `since:"4"`
+
+	Expiring DailyPeak `since:"6"` // under a meter of time: of the seats in use just before a lease of its products expired
+}
+
+// DailyPeak is the highest of some numbers on a day in UTC, and on the day before.
+//
+//msgp:tuple DailyPeak
+type DailyPeak struct {
+	Day          int64 // since 1970
+	Peak, Before int64
 }
 
 // Passing counts a pool's grants while one ticket is first in line. Only seats/format4.go uses it.
@@ -333,6 +345,8 @@ type Credit struct {
 	EndedMillis int64
 	Lease       uint64   `since:"2"` // that ended
 	Weighed     *Weighed `since:"4"` // as that lease had it
+	Free        bool     `since:"6"` // that lease was within its free minutes
+	ShareKey    string   `since:"6"` // of the leases that had shared its seats; empty: none could
 }
 
 // OpenCharge is a charge that is refunded if an earlier lease of its holder turns out to have

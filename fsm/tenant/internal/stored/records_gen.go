@@ -541,8 +541,8 @@ func (z Claim) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Credit) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 9
-	o = append(o, 0x99)
+	// array header, size 11
+	o = append(o, 0x9b)
 	o = msgp.AppendUint64(o, z.Sequence)
 	o = msgp.AppendUint32(o, z.License)
 	o = msgp.AppendUint32(o, z.Key)
@@ -560,6 +560,8 @@ func (z *Credit) MarshalMsg(b []byte) (o []byte, err error) {
 		o = msgp.AppendInt64(o, z.Weighed.Units)
 		o = msgp.AppendBool(o, z.Weighed.Unversioned)
 	}
+	o = msgp.AppendBool(o, z.Free)
+	o = msgp.AppendString(o, z.ShareKey)
 	return
 }
 
@@ -675,6 +677,22 @@ func (z *Credit) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Free, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Free")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.ShareKey, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "ShareKey")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -695,14 +713,63 @@ func (z *Credit) Msgsize() (s int) {
 	} else {
 		s += 1 + msgp.StringPrefixSize + len(z.Weighed.Product) + msgp.Int64Size + msgp.BoolSize
 	}
+	s += msgp.BoolSize + msgp.StringPrefixSize + len(z.ShareKey)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z DailyPeak) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendInt64(o, z.Day)
+	o = msgp.AppendInt64(o, z.Peak)
+	o = msgp.AppendInt64(o, z.Before)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *DailyPeak) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	z.Day, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Day")
+		return
+	}
+	z.Peak, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Peak")
+		return
+	}
+	z.Before, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Before")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z DailyPeak) Msgsize() (s int) {
+	s = 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
 	return
 }
 
 // MarshalMsg implements msgp.Marshaler
 func (z *Extra) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 31
-	o = append(o, 0xdc, 0x0, 0x1f)
+	// array header, size 32
+	o = append(o, 0xdc, 0x0, 0x20)
 	o = msgp.AppendString(o, z.Project)
 	o = msgp.AppendBool(o, z.Borrowed)
 	o = msgp.AppendInt64(o, z.IdleMillis)
@@ -778,6 +845,7 @@ func (z *Extra) MarshalMsg(b []byte) (o []byte, err error) {
 	o = append(o, 0x92)
 	o = msgp.AppendUint8(o, z.Job.Part)
 	o = msgp.AppendUint8(o, z.Job.Parts)
+	o = msgp.AppendInt64(o, z.Continued)
 	return
 }
 
@@ -1186,6 +1254,14 @@ func (z *Extra) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Continued, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Continued")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1216,7 +1292,7 @@ func (z *Extra) Msgsize() (s int) {
 	} else {
 		s += 1 + msgp.StringPrefixSize + len(z.Weighed.Product) + msgp.Int64Size + msgp.BoolSize
 	}
-	s += msgp.StringPrefixSize + len(z.Spelled) + 1 + msgp.Uint8Size + msgp.Uint8Size
+	s += msgp.StringPrefixSize + len(z.Spelled) + 1 + msgp.Uint8Size + msgp.Uint8Size + msgp.Int64Size
 	return
 }
 
@@ -2326,8 +2402,8 @@ func (z Passing) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Pool) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 18
-	o = append(o, 0xdc, 0x0, 0x12)
+	// array header, size 19
+	o = append(o, 0xdc, 0x0, 0x13)
 	o = msgp.AppendInt64(o, z.SettledMillis)
 	o, err = z.Metering.MarshalMsg(o)
 	if err != nil {
@@ -2358,6 +2434,11 @@ func (z *Pool) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendUint64(o, z.Passing.Ticket)
 	o = msgp.AppendUint8(o, z.Passing.Grants)
 	o = msgp.AppendUint64(o, z.Passing.LastLease)
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendInt64(o, z.Expiring.Day)
+	o = msgp.AppendInt64(o, z.Expiring.Peak)
+	o = msgp.AppendInt64(o, z.Expiring.Before)
 	return
 }
 
@@ -2558,6 +2639,34 @@ func (z *Pool) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		var zb0005 uint32
+		zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Expiring")
+			return
+		}
+		if zb0005 != 3 {
+			err = msgp.ArrayError{Wanted: 3, Got: zb0005}
+			return
+		}
+		z.Expiring.Day, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Expiring", "Day")
+			return
+		}
+		z.Expiring.Peak, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Expiring", "Peak")
+			return
+		}
+		z.Expiring.Before, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Expiring", "Before")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2572,7 +2681,7 @@ func (z *Pool) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Pool) Msgsize() (s int) {
-	s = 3 + msgp.Int64Size + z.Metering.Msgsize() + msgp.Int32Size + msgp.Uint64Size + msgp.Uint64Size + msgp.Int64Size + msgp.Int64Size + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + 1 + msgp.Int64Size + msgp.Uint32Size + msgp.Uint64Size + 1 + msgp.Uint64Size + msgp.Uint8Size + msgp.Uint64Size
+	s = 3 + msgp.Int64Size + z.Metering.Msgsize() + msgp.Int32Size + msgp.Uint64Size + msgp.Uint64Size + msgp.Int64Size + msgp.Int64Size + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + 1 + msgp.Int64Size + msgp.Uint32Size + msgp.Uint64Size + 1 + msgp.Uint64Size + msgp.Uint8Size + msgp.Uint64Size + 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
 	return
 }
 

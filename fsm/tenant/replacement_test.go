@@ -1,0 +1,236 @@
+package tenant_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+const shortTTL = 60_000
+
+// brief returns a checkout whose lease soon expires.
+func (d *desk) brief(user string, items ...license.Item) *license.Checkout {
+	c := d.job(user, items...)
+	c.TTLMillis = shortTTL
+	return c
+}
+
+func (d *desk) briefSeats(user string, count int64) core.LeaseID {
+	d.t.Helper()
+	return carryOut(d, license.OpCheckout, d.brief(user, item("cad", count))).Lease.ID
+}
+
+// silence lets all brief leases expire, and time pass after that.
+func (d *desk) silence(millis int64) {
+	d.pass(shortTTL)
+	d.tick()
+	d.pass(millis)
+	d.reopen()
+}
+
+// restarting returns the checkout of a program that has lost a lease and started again.
+func (d *desk) restarting(lease core.LeaseID, user string, count int64) *license.Checkout {
+	c := d.brief(user, item("cad", count))
+	c.Options.Replaces = lease
+	return c
+}
+
+// regaining returns the checkout of a running program whose lease has expired.
+func (d *desk) regaining(lease core.LeaseID, user string, count int64) *license.Checkout {
+	c := d.restarting(lease, user, count)
+	c.Options.ReplacedTTLMillis, c.Options.Regains = shortTTL, true
+	return c
+}
+
+func (d *desk) overageOf(c *license.Checkout) int64 {
+	d.t.Helper()
+	return carryOut(d, license.OpCheckout, c).Lease.OverageCount
+}
+
+func TestReplacementContinuesOnlyItsOwnUse(t *testing.T) {
+	for name, c := range map[string]struct {
+		later   int64
+		change  func(*desk, *license.Checkout)
+		charged int64
+	}{
+		"the same":        {later: 24*hour - 1, change: func(*desk, *license.Checkout) {}},
+		"after a day":     {later: 24 * hour, change: func(*desk, *license.Checkout) {}, charged: 2},
+		"without a lease": {later: hour, change: func(_ *desk, c *license.Checkout) { c.Options = nil }, charged: 2},
+		"another user":    {later: hour, change: func(_ *desk, c *license.Checkout) { c.User = "ben" }, charged: 2},
+		"another key":     {later: hour, change: func(_ *desk, c *license.Checkout) { c.Caller.KeyHash = keyHash("k2") }, charged: 2},
+		"another product": {later: hour, change: func(_ *desk, c *license.Checkout) { c.ProductID = "mesher" }, charged: 2},
+		"more seats":      {later: hour, change: func(_ *desk, c *license.Checkout) { c.Count = 3 }, charged: 1},
+		"one that waits":  {later: hour, change: func(_ *desk, c *license.Checkout) { c.Options.Waits = true }},
+		"a second one": {later: hour, charged: 2, change: func(d *desk, c *license.Checkout) {
+			d.giveBack(carryOut(d, license.OpCheckout, d.restarting(c.Options.Replaces, "ann", 2)).Lease.ID)
+			c.Intent = intentOf("second")
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := poolDesk(t)
+			d.key("k2", core.ScopeCheckout)
+			d.provide("cad", 0, 9, priced(500), weighing(license.Weight{ProductID: "mesher", Units: 1}))
+			lease := d.briefSeats("ann", 2)
+			d.silence(c.later)
+			again := d.restarting(lease, "ann", 2)
+			c.change(d, again)
+			carryOut(d, license.OpCheckout, again)
+			require.Equal(t, (2+c.charged)*500, d.cost("2026-11"))
+		})
+	}
+}
+
+func TestNewStartIsNeverRefusedForItsLease(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("cad", 0, 2, priced(500))
+	crashed, returned := d.briefSeats("ann", 1), d.briefSeats("ben", 1)
+	d.crash(crashed)
+	d.giveBack(returned)
+	d.pass(hour)
+	turnDown(d, license.OpCheckout, d.regaining(crashed, "ann", 1), core.LeaseReleased, core.WhyGivenBack.Text())
+	carryOut(d, license.OpCheckout, d.restarting(crashed, "ann", 1))
+	require.EqualValues(t, 1000, d.cost("2026-11"))
+	carryOut(d, license.OpCheckout, d.restarting(returned, "ben", 1))
+	require.EqualValues(t, 1500, d.cost("2026-11"))
+}
+
+func TestStaleLeaseLeavesARecentCrashFree(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("cad", 1, 1, priced(500))
+	stale := d.briefSeats("ann", 1)
+	d.silence(hour)
+	d.seat("ben", 1)
+	d.crash(d.briefSeats("ann", 1))
+	carryOut(d, license.OpCheckout, d.restarting(stale, "ann", 1))
+	require.EqualValues(t, 500, d.cost("2026-11"))
+}
+
+func TestWhoHasPaidGetsOverageAgain(t *testing.T) {
+	for name, c := range map[string]struct {
+		unit    core.OverageUnit
+		later   int64
+		change  func(*license.Checkout)
+		overage int64
+	}{
+		"a replacement":        {later: hour, overage: 1},
+		"a plain restart":      {change: func(c *license.Checkout) { c.Options = nil }, overage: 1},
+		"a late plain restart": {later: hour, change: func(c *license.Checkout) { c.Options = nil }},
+		"one that declines":    {change: func(c *license.Checkout) { c.AllowOverage = false }},
+		"a paid person":        {unit: core.UnitPersonDay, later: hour, overage: 1},
+		"a period that's over": {unit: core.UnitPersonHour, later: hour},
+		"hours":                {unit: core.UnitSeatHour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := poolDesk(t)
+			d.provide("cad", 1, 1, metered(c.unit))
+			d.briefSeats("ben", 1)
+			lease := d.briefSeats("ann", 1)
+			d.silence(c.later)
+			again := d.restarting(lease, "ann", 1)
+			if c.change != nil {
+				c.change(again)
+			}
+			require.Equal(t, c.overage, d.overageOf(again))
+			require.EqualValues(t, 10, d.cost("2026-11"))
+		})
+	}
+}
+
+func TestPaidOverageThatIsTakenYieldsToACommittedSeat(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("cad", 1, 1)
+	ben, lease := d.seat("ben", 1), d.briefSeats("ann", 1)
+	d.silence(hour)
+	d.seat("cat", 1)
+	d.giveBack(ben)
+	require.Zero(t, d.overageOf(d.regaining(lease, "ann", 1)))
+}
+
+func TestNewcomerLeavesOnlyANewUse(t *testing.T) {
+	for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitSeatHour, core.UnitPersonDay, core.UnitPeakDay} {
+		d := poolDesk(t)
+		d.provide("cad", 1, 1, metered(unit))
+		lease := d.briefSeats("ann", 1)
+		d.silence(hour)
+		d.seat("ben", 1)
+		turnDown(d, license.OpCheckout, d.regaining(lease, "ann", 1), core.OverageDeclined, core.WhyNotContinued.Text())
+		require.Zero(t, d.cost("2026-11"), unit)
+	}
+}
+
+func TestEachPartOfAJobContinuesItsUse(t *testing.T) {
+	d := jobDesk(t, 1, 4)
+	d.provide("solver", 1, 1, licensedProduct("solver"), priced(1000))
+	d.provide("hpc", 4, 16, licensedProduct("hpc"), priced(100))
+	start := func(user string, replaces core.LeaseID) license.LeaseResult {
+		c := d.brief(user, item("solver", 1), item("hpc", 4))
+		c.Options.Replaces, c.Options.ReplacedTTLMillis, c.Options.Regains = replaces, shortTTL, replaces != 0
+		return carryOut(d, license.OpCheckout, c)
+	}
+	ben, ann := start("ben", 0).Lease.ID, start("ann", 0).Lease.ID
+	d.silence(hour)
+	again := start("ann", ann)
+	require.Equal(t, []int64{1, 4}, []int64{again.Lease.OverageCount, again.With[0].OverageCount})
+	start("ben", ben)
+	require.EqualValues(t, 1400, d.cost("2026-11"))
+}
+
+// A user's second copy looks like the restart of a first one that has been silent since. Both come back all the same, in any order.
+func TestTwoCopiesOfAUserAreNoCrash(t *testing.T) {
+	for _, committed := range []int64{0, 1} {
+		for _, order := range [][]int{{0, 1}, {1, 0}} {
+			d := poolDesk(t)
+			d.provide("cad", committed, 2, priced(500))
+			leases := []core.LeaseID{d.briefSeats("ann", 1)}
+			d.pass(1000)
+			leases = append(leases, d.briefSeats("ann", 1))
+			due := d.cost("2026-11")
+			d.silence(shortTTL)
+			require.Equal(t, due-500, d.cost("2026-11"))
+			for _, i := range order {
+				carryOut(d, license.OpCheckout, d.regaining(leases[i], "ann", 1))
+			}
+			require.Equal(t, due, d.cost("2026-11"), "%d committed, in the order %v", committed, order)
+		}
+	}
+}
+
+func TestFreeMinutesGoOn(t *testing.T) {
+	const minute = 60_000
+	for name, c := range map[string]struct {
+		unit      core.OverageUnit
+		ran, free int64 // minutes before its lease expired, and after it is replaced
+		again     func(*desk, core.LeaseID, string, int64) *license.Checkout
+	}{
+		"a running program":            {core.UnitUse, 4, 6, (*desk).regaining},
+		"one under a meter of time":    {core.UnitPersonHour, 4, 6, (*desk).regaining},
+		"one that has been counted":    {core.UnitPersonHour, 11, 0, (*desk).regaining},
+		"a new start":                  {core.UnitUse, 4, 10, (*desk).restarting},
+		"a new start under a meter":    {core.UnitPersonHour, 4, 10, (*desk).restarting},
+		"a new start of a counted use": {core.UnitPersonHour, 11, 0, (*desk).restarting},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := poolDesk(t)
+			d.provide("cad", 0, 1, metered(c.unit), func(l *license.License) { l.Seats.Metering.FreeMinutes = 10 })
+			first := d.wish("ann", 1)
+			first.TTLMillis = c.ran * minute
+			lease := carryOut(d, license.OpCheckout, first).Lease.ID
+			d.pass(first.TTLMillis)
+			d.silence(2 * hour)
+			again, before := c.again(d, lease, "ann", 1), d.cost("2026-11")
+			again.TTLMillis = hour
+			carryOut(d, license.OpCheckout, again)
+			if c.free > 0 {
+				d.pass(c.free*minute - 1)
+				d.tick()
+				require.Equal(t, before, d.cost("2026-11"))
+				d.pass(1)
+				d.tick()
+			}
+			require.Equal(t, before+10, d.cost("2026-11"))
+		})
+	}
+}
