@@ -30,8 +30,13 @@ func granted(lease int) string {
 }
 
 func clientOf(t *testing.T, server http.Handler) *licenseclient.Client {
+	return clientIn(t, server, os.DevNull)
+}
+
+// clientIn returns a client that notes its leases in a folder.
+func clientIn(t *testing.T, server http.Handler, dir string) *licenseclient.Client {
 	client, err := licenseclient.New(licenseclient.Options{
-		ServerURL: "https://acme.localhost", APIKey: "clsk_acme_x", HTTPClient: &http.Client{Transport: clitest.InMemory{Handler: server}}, LeaseDir: os.DevNull,
+		ServerURL: "https://acme.localhost", APIKey: "clsk_acme_x", HTTPClient: &http.Client{Transport: clitest.InMemory{Handler: server}}, LeaseDir: dir,
 	})
 	require.NoError(t, err)
 	t.Cleanup(client.Close)
@@ -198,9 +203,8 @@ func TestRunOutlastsARateLimit(t *testing.T) {
 	}{{7, 2, 3, 0, strings.Replace(told, "1m1s", "7s", 1)}, {61, 1, 2, 0, told}, {61, 3, 4, 0, told}, {61, 9, 5, cmdutil.ExitNoSeat, told}, {62, 1, 1, cmdutil.ExitNoSeat, ""}} {
 		synctest.Test(t, func(t *testing.T) {
 			replies := append(slices.Repeat([]string{`429 {"code":"rate_limited","retryable":true,"detail":"too many"}`}, c.refusals), granted(1))
-			s, keys := clitest.NewScripted(clitest.Script{clitest.Checkouts: replies}), map[string]int{}
+			s := clitest.NewScripted(clitest.Script{clitest.Checkouts: replies})
 			client := clientOf(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-				keys[r.Header.Get("Idempotency-Key")]++
 				w.Header().Set("Retry-After", fmt.Sprint(c.seconds))
 				s.ServeHTTP(w, r)
 			}))
@@ -213,9 +217,26 @@ func TestRunOutlastsARateLimit(t *testing.T) {
 				require.Equal(t, c.code, exitCodeOf(err))
 			}
 			require.Equal(t, c.told, stderr.String())
-			require.Equal(t, []int{c.asked}, slices.Collect(maps.Values(keys)), "under one key")
+			require.Len(t, s.Changed(), c.asked)
 		})
 	}
+}
+
+// TestRunKeepsItsKeyThroughARateLimit if an earlier attempt may have been granted.
+func TestRunKeepsItsKeyThroughARateLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const unknown, limited = `503 {"code":"outcome_unknown","retryable":true}`, `429 {"code":"rate_limited","retryable":true}`
+		s, keys := clitest.NewScripted(clitest.Script{clitest.Checkouts: {unknown, limited, limited, granted(1)}}), map[string]int{}
+		client := clientOf(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if keys[r.Header.Get("Idempotency-Key")]++; len(s.Changed()) > 0 {
+				w.Header().Set("Retry-After", "61")
+			}
+			s.ServeHTTP(w, r)
+		}))
+		_, err := (&checkoutFlags{outlastsRateLimit: true}).checkout(t.Context(), client, io.Discard)
+		require.NoError(t, err)
+		require.Equal(t, []int{4}, slices.Collect(maps.Values(keys)))
+	})
 }
 
 func TestARefusedConnectionIsToldAtOnce(t *testing.T) {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -122,7 +121,6 @@ type licensedRun struct {
 	product   string // that the program was started with
 	toldEnd   licenseclient.LicenseEnd
 	announced string // a lease
-	crashed   atomic.Bool
 }
 
 // run runs the program under a lease, and returns how it has ended.
@@ -187,7 +185,7 @@ func (r *licensedRun) start(lease *licenseclient.Lease) error {
 // see sees the program through to its end, and returns the lease that it has then. A borrowed seat stays borrowed.
 func (r *licensedRun) see(keep context.Context, stopKeeping func(), lease *licenseclient.Lease) error {
 	lease, regained, err := r.attend(keep, lease)
-	if r.crashed.Store(program.Crashed(err)); regained != nil {
+	if regained != nil {
 		stopKeeping()
 		lease = <-regained // it may have been granted at the same moment
 	}

@@ -116,10 +116,10 @@ func (g *regaining) pauseAfter(err error, usual time.Duration) time.Duration {
 	return usual
 }
 
-// letGo returns a lease that the server may still have, when its program has ended. That of one that has crashed
-// is left to expire, so that a restart continues its use.
+// letGo returns a lease that the server may still have, when its program has ended. The client does that as crashed,
+// so the next start continues its use.
 func (g *regaining) letGo(ctx context.Context) {
-	if g.lapsed && !g.crashed.Load() {
+	if g.lapsed {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), returnSilence)
 		defer cancel()
 		_ = g.lost.Return(ctx) // or it expires

@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -123,6 +124,38 @@ func TestRunResumesItsLeaseAfterAnOutage(t *testing.T) {
 				require.Regexp(t, "^replaces:lease-2:300:", s.Header(clitest.Checkouts, "Idempotency-Key"))
 				require.Contains(t, s.Changed()[len(s.Changed())-2], `"regain":true`)
 			}
+		})
+	}
+}
+
+// TestRunKeepsItsLapsedLeaseFromOtherStarts while its program runs, and leaves it to the next start if that ends in the outage.
+func TestRunKeepsItsLapsedLeaseFromOtherStarts(t *testing.T) {
+	for onLost, want := range map[string]string{lostWarn: "^[0-9a-f-]+$", lostStop: "^replaces:lease-1:0:"} {
+		synctest.Test(t, func(t *testing.T) {
+			s := clitest.NewScripted(clitest.Script{clitest.Checkouts: {granted(1), granted(2)}, "POST /api/v1/licenses/batch": {`{"results":[{"status":410,"code":"lease_expired"}]}`}})
+			dir := t.TempDir()
+			flags := &checkoutFlags{request: licenseclient.CheckoutRequest{ProductID: "cad", User: "ann"}, outlastsRateLimit: true}
+			r := &licensedRun{stderr: io.Discard, product: "cad", flags: flags, onLost: onLost, program: pretended{11 * time.Minute, make(chan os.Signal, 1)}}
+			r.client = clientIn(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if time.Since(s.Began) > 0 {
+					time.Sleep(100 * time.Millisecond) // or the clock of synctest would never reach a deadline
+					w.WriteHeader(http.StatusBadGateway)
+					return
+				}
+				s.ServeHTTP(w, r)
+			}), dir)
+			lease, err := flags.checkout(t.Context(), r.client, io.Discard)
+			require.NoError(t, err)
+			keep, stop := context.WithCancel(t.Context())
+			defer stop()
+			lease.KeepAlive(keep)
+			var running sync.WaitGroup
+			defer running.Wait()
+			running.Go(func() { _ = r.see(keep, stop, lease) }) // how the program ends is up to onLost
+			time.Sleep(10 * time.Minute)
+			_, err = flags.checkout(t.Context(), clientIn(t, s, dir), io.Discard)
+			require.NoError(t, err)
+			require.Regexp(t, want, s.Header(clitest.Checkouts, "Idempotency-Key"))
 		})
 	}
 }

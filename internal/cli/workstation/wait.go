@@ -83,7 +83,6 @@ const (
 func (f *checkoutFlags) outlastRateLimit(ctx context.Context, client *licenseclient.Client, stderr io.Writer) (*licenseclient.Lease, error) {
 	request, until := f.request, time.Now().Add(ratePatience)
 	var once sync.Once
-	request.IdempotencyKey = licenseclient.NewIdempotencyKey()
 	request.OnRetry = func(err error) { // the client itself waits for a limit that ends within --timeout
 		if limit := rateLimitIn(err); limit != nil {
 			once.Do(func() {
@@ -98,6 +97,10 @@ func (f *checkoutFlags) outlastRateLimit(ctx context.Context, client *licensecli
 			return lease, err
 		}
 		request.OnRetry(err)
+		// Only now, since a checkout with a key of ours continues no lost lease.
+		if open, ok := errors.AsType[*licenseclient.UnfinishedError](err); ok && open.Unknown {
+			request.IdempotencyKey = open.IdempotencyKey
+		}
 		// All who wait are told the same second, in which only a part of the limit comes free.
 		if err := pauseFor(ctx, limit.RetryAfter+rand.N(firstPause+limit.RetryAfter/10)); err != nil {
 			return nil, err
