@@ -6,7 +6,7 @@ import sys
 import time
 
 import pytest
-from fake import PATIENCE
+from fake import PATIENCE, until
 
 import cloudlicenses as cl
 from cloudlicenses import _keeper, _leasefile, _lostfiles
@@ -84,24 +84,53 @@ def test_many_checkouts_at_once_keep_few_files_open(server, tmp_path, monkeypatc
     assert max(most) <= 64
 
 
+def test_checkouts_that_wait_keep_no_other_from_its_lease(server, tmp_path, monkeypatch):
+    async def main():
+        async with cl.AsyncLicenseClient(product_id="cad", lease_dir=tmp_path, timeout=4) as one:
+            for lease_id in "ab":
+                files_of(one).add(lease_id, ONE)
+            both = asyncio.gather(*(one.checkout("alice", wait=PATIENCE) for _ in "ab"))
+            await asyncio.to_thread(until, lambda: len(keys()) == 2)
+            server.place = None
+            await both
+
+    def keys():
+        return {headers["Idempotency-Key"] for _, headers in server.requests} - {None}
+
+    server.place = 1
+    monkeypatch.setattr(_lostfiles, "_MOST_LOCKS", 1)
+    asyncio.run(main())
+    assert (sorted(continued(server)), os.listdir(tmp_path)) == (["a", "b"], [])
+
+
+def test_a_retry_under_the_key_of_an_error_uses_up_the_file(server, connect, tmp_path):
+    client = connect(lease_dir=tmp_path)
+    for lease_id in "ab":
+        files_of(client).add(lease_id, ONE)
+    client.checkout("alice", idempotency_key="job-1")
+    client.checkout("alice", idempotency_key="replaces:a:0:first")
+    assert [path.name[-7:] for path in tmp_path.glob("*.lost")] == ["-b.lost"]
+    assert list(server.grants) == ["job-1", "replaces:a:0:first"]
+
+
 def test_a_claim_excludes_others_until_it_has_failed(tmp_path):
     LostFiles(str(tmp_path), "p-").add("lease-1", ONE)
     first, second = other_client(tmp_path), other_client(tmp_path)
-    with first._locked(ONE) as lost, first._locked(ONE) as again, second._locked(ONE) as other:
+    with first.claim(ONE) as lost, first.claim(ONE) as again, second.claim(ONE) as other:
         assert (lost.id, again, other) == ("lease-1", None, None)
-    with second._locked(ONE) as lost:
+    with second.claim(ONE) as lost:
         lost.continued = True
-    with first._locked(ONE) as lost:
+    with first.claim(ONE) as lost:
         assert lost is None
 
 
 def test_a_file_that_could_not_be_deleted_is_not_continued_twice(tmp_path, monkeypatch):
     LostFiles(str(tmp_path), "p-").add("lease-1", ONE)
-    with monkeypatch.context() as patch, other_client(tmp_path)._locked(ONE) as lost:
+    with monkeypatch.context() as patch, other_client(tmp_path).claim(ONE) as lost:
         patch.setattr(os, "remove", os.rmdir)  # which fails for a file
         lost.continued = True
     assert len(os.listdir(tmp_path)) == 1
-    with other_client(tmp_path)._locked(ONE) as lost:
+    with other_client(tmp_path).claim(ONE) as lost:
         assert lost is None
     assert os.listdir(tmp_path) == []
 
@@ -111,14 +140,14 @@ def test_a_file_that_could_not_be_deleted_is_not_continued_twice(tmp_path, monke
 def test_a_forked_child_does_not_keep_a_claim(tmp_path):
     LostFiles(str(tmp_path), "p-").add("lease-1", ONE)
     (started, start), (ended, end) = os.pipe(), os.pipe()
-    with other_client(tmp_path)._locked(ONE):
+    with other_client(tmp_path).claim(ONE):
         if (child := os.fork()) == 0:
             os.close(end)
             os.write(start, b".")
             os.read(ended, 1)
             os._exit(0)
         os.read(started, 1)
-    with other_client(tmp_path)._locked(ONE) as lost:
+    with other_client(tmp_path).claim(ONE) as lost:
         for pipe in (started, start, ended, end):
             os.close(pipe)
         os.waitpid(child, 0)
@@ -133,6 +162,6 @@ def test_odd_names_make_no_file_and_only_old_files_are_deleted(tmp_path):
     for name in [*kept, "q-old.lost"]:
         (tmp_path / name).touch()
     os.utime(tmp_path / "q-old.lost", (0, time.time() - 25 * 3600))
-    with other_client(tmp_path)._locked(ONE) as lost:
+    with other_client(tmp_path).claim(ONE) as lost:
         assert lost is None
     assert sorted(os.listdir(tmp_path)) == kept

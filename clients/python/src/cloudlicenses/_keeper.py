@@ -158,7 +158,7 @@ class Keeper:
         self._pending.add(checkout)
         try:
             await self.recover()
-            answer = await (self._ask(checkout) if checkout.own_key else self._continue(checkout))
+            answer = await self._continue(checkout)
         finally:
             self._pending.discard(checkout)
         answer.value, server_time = await self._verify(checkout.call, answer.value, _REJECT_LIMIT)
@@ -186,22 +186,27 @@ class Keeper:
 
     async def _continue(self, checkout: Checkout) -> Answer[Grant]:
         """Checks out as the new start of a lost lease, if there is one."""
-        async with self._lost.claim(checkout.kind, self._settings.timeout / 2) as lost:
+        # The application's key names one if it is from the error of such a checkout.
+        only = _wire.replaced_by(checkout.call.key or "") if checkout.own_key else None
+        with self._lost.claim(checkout.kind, only) as lost:
             if lost is None:
                 return await self._ask(checkout)
-            if lost.id not in self._swept:  # if the server still has it, it is in the way
-                with contextlib.suppress(LicenseError):
-                    end = _wire.return_call(lost.id, crashed=True)
-                    await self._caller.perform(end, _LEFTOVER_LIMIT)
-            call = checkout.call
-            ordinary, call.key = call.key, _wire.replacing_key(lost.id, 0)
-            try:
-                answer = await self._ask(checkout)
-            except (LeaseReleasedError, InvalidFieldError):  # a server or agent of 1.1.0
-                call.key, call.unknown = ordinary, False
-                answer = await self._ask(checkout)
+            answer = await (self._ask(checkout) if only else self._restart(checkout, lost.id))
             lost.continued = True
             return answer
+
+    async def _restart(self, checkout: Checkout, lost_id: str) -> Answer[Grant]:
+        if lost_id not in self._swept:  # if the server still has it, it is in the way
+            with contextlib.suppress(LicenseError):
+                end = _wire.return_call(lost_id, crashed=True)
+                await self._caller.perform(end, _LEFTOVER_LIMIT)
+        call = checkout.call
+        ordinary, call.key = call.key, _wire.replacing_key(lost_id, 0)
+        try:
+            return await self._ask(checkout)
+        except (LeaseReleasedError, InvalidFieldError):  # a server or agent of 1.1.0
+            call.key, call.unknown = ordinary, False
+            return await self._ask(checkout)
 
     async def _ask(self, checkout: Checkout) -> Answer[Grant]:
         call, settings = checkout.call, self._settings

@@ -6,7 +6,6 @@ to continue its lease. Errors of the file system are ignored: the checkout is an
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import hashlib
 import io
@@ -14,7 +13,7 @@ import os
 import re
 import sys
 import time
-from collections.abc import AsyncIterator, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -27,8 +26,8 @@ _KIND = re.compile(r"[0-9a-f]{16}-[0-9]+")
 _ID = re.compile(r"[A-Za-z0-9_-]{1,64}")
 # The server continues no lease that has ended longer ago.
 _MEMORY = 24 * 3600
-# Each claim is an open file, and macOS allows a process 256 by default.
-_MOST_CLAIMS = 64
+# Each lock is an open file, and macOS allows a process 256 by default.
+_MOST_LOCKS = 64
 
 
 def kind_of(product_id: str, user: str, count: int) -> str:
@@ -52,7 +51,7 @@ class LostFiles:
         self._prefix = prefix + _OWN
         self._name = re.compile(rf"{self._prefix}({_KIND.pattern})-({_ID.pattern})\{_SUFFIX}")
         self._known: dict[str, dict[str, Lost]] = {}  # by tag and ID, unless claimed by this client
-        self._turns: asyncio.Semaphore | None = None  # before Python 3.10, only its loop makes one
+        self._locks = 0
 
     def add(self, lease_id: str, kind: str) -> None:
         if self._folder is None or not _ID.fullmatch(lease_id) or not _KIND.fullmatch(kind):
@@ -73,35 +72,28 @@ class LostFiles:
                     elif name := self._name.fullmatch(path.name):
                         self._know(Lost(name[2], name[1], str(path), since))
 
-    @contextlib.asynccontextmanager
-    async def claim(self, kind: str, patience: float) -> AsyncIterator[Lost | None]:
+    @contextlib.contextmanager
+    def claim(self, kind: str, only: str | None = None) -> Iterator[Lost | None]:
         """Locks the file that fits best, and deletes it at the end if it is ``continued``.
 
-        While too many are locked, it waits for its turn, for ``patience`` seconds at most.
+        While too many are locked, the claim keeps only this client's other checkouts off it.
         """
-        async with contextlib.AsyncExitStack() as stack:
-            lost = None
-            if self._known.get(_tag(kind)):
-                turns = self._turns = self._turns or asyncio.Semaphore(_MOST_CLAIMS)
-                with contextlib.suppress(asyncio.TimeoutError):
-                    await asyncio.wait_for(turns.acquire(), patience)
-                    stack.callback(turns.release)
-                    lost = stack.enter_context(self._locked(kind))
-            yield lost
-
-    @contextlib.contextmanager
-    def _locked(self, kind: str) -> Iterator[Lost | None]:
-        claimed = self._lock_best(kind)
+        claimed = self._lock_best(kind, only)
         if claimed is None:
             yield None
             return
         lost, file = claimed
+        locked = self._locks < _MOST_LOCKS
+        self._locks += locked
+        if not locked:
+            close_file(file)
         try:
             yield lost
         finally:
+            self._locks -= locked
             if lost.continued:
                 # Windows deletes no file that another process has open, so it is marked too.
-                with contextlib.suppress(OSError):
+                with contextlib.suppress(OSError, ValueError):  # it may be closed
                     file.write(b"-")
                 discard_file(file, lost.path)
             else:
@@ -111,9 +103,10 @@ class LostFiles:
     def _know(self, lost: Lost) -> None:
         self._known.setdefault(_tag(lost.kind), {})[lost.id] = lost
 
-    def _lock_best(self, kind: str) -> tuple[Lost, io.FileIO] | None:
+    def _lock_best(self, kind: str, only: str | None) -> tuple[Lost, io.FileIO] | None:
         known = self._known.get(_tag(kind), {})
-        for lost in sorted(known.values(), key=lambda one: (one.kind != kind, -one.since)):
+        fitting = [one for one in known.values() if only in (None, one.id)]
+        for lost in sorted(fitting, key=lambda one: (one.kind != kind, -one.since)):
             try:
                 file = open_locked(lost.path, "r+")
             except FileNotFoundError:

@@ -269,6 +269,11 @@ def replacing_key(lease_id: str, ttl: int) -> str:
     return f"replaces:{lease_id}:{ttl}:{uuid.uuid4()}"
 
 
+def replaced_by(key: str) -> str:
+    """Returns the ID of the lease that a key names, or an empty string."""
+    return key.split(":")[1] if key.startswith("replaces:") else ""
+
+
 def borrow_call(body: bytes, key: str) -> Call[Loan]:
     return Call(_PREFIX + "checkout", body, _parse_loan, key)
 
