@@ -58,7 +58,8 @@ export function removeBeacon(dir: string, name: string): void {
 export async function probe(dir: string, name: string): Promise<'alive' | 'dead' | 'unknown'> {
   const [itsKernel, pid] = name.split('-');
   // In a folder on the network, the socket of another machine refuses connections while it is alive.
-  if (itsKernel !== kernel()) return (await isOfEarlierBoot(dir, name).catch(() => false)) ? 'dead' : 'unknown';
+  // One that seems to be of an earlier boot is still asked: some containers have their own boot ID and uptime.
+  if (itsKernel !== kernel() && !(await isOfEarlierBoot(dir, name).catch(() => false))) return 'unknown';
   const code = await new Promise<string>((resolve) => {
     withAddress(dir, socketFile(name), (address) => {
       const socket = net.connect(address);

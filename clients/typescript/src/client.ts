@@ -208,7 +208,7 @@ export class LicenseClient implements AsyncDisposable {
   async #fromServer(asked: Operation<Grant>, options: CheckoutOptions, limit: Limit, skipped: string, ask: Ask): Promise<Lease> {
     await this.#recover(limit);
     const send = (call: Operation<Grant>) => (this.#closing ? Promise.reject(closed()) : ask(call, limit, skipped));
-    return options.idempotencyKey?.trim() ? send(asked) : this.#keeper.continueLost(asked, limit, send);
+    return this.#keeper.continueLost(asked, options.idempotencyKey?.trim(), limit, send);
   }
 
   /** Returns the seats that crashed processes have left, once. */

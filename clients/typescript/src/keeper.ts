@@ -10,7 +10,7 @@ import type { Accepted } from './root.js';
 import { Sender } from './sender.js';
 import type { Settings } from './settings.js';
 import { clock, Limit } from './time.js';
-import { batchCall, MAX_BATCH, replacingKey, returnCall, type Call, type Grant, type Operation } from './wire.js';
+import { batchCall, MAX_BATCH, replacedBy, replacingKey, returnCall, type Call, type Grant, type Operation } from './wire.js';
 
 /** How long the end of a scope, a client or the program waits for a server that is away. */
 export const FAREWELL_MS = 3000;
@@ -59,12 +59,13 @@ export class Keeper {
     return this.settings.root?.challenge(call) ?? call;
   }
 
-  /** Has `ask` send a checkout as the new start of a lost lease, if there is one. */
-  async continueLost<T>(call: Operation<Grant>, limit: Limit, ask: (call: Operation<Grant>) => Promise<T>): Promise<T> {
-    const claim = await this.file.lost.claim(kindOf(call));
+  /** Has `ask` send a checkout as the new start of a lost lease, if there is one. The program's `ownKey` names one if it is from the error of such a checkout. */
+  async continueLost<T>(call: Operation<Grant>, ownKey: string | undefined, limit: Limit, ask: (call: Operation<Grant>) => Promise<T>): Promise<T> {
+    const claim = await this.file.lost.claim(kindOf(call), ownKey ? replacedBy(ownKey) : undefined);
     if (!claim) return ask(call);
     let answer;
     try {
+      if (ownKey) return (answer = await ask(call));
       // If the server still has that lease, it is in the way.
       const giveBack = (own: Limit) => this.gatherer.send(returnCall(claim.id, true), own);
       if (!this.file.swept.has(claim.id) && !limit.ended) await limit.wait(new Limit(Math.min(RECOVERY_MS, limit.leftMs / 2)).run(giveBack).catch(() => {}));

@@ -8,7 +8,7 @@ import { quietly } from './errors.js';
 
 export const LOCK_SUFFIX = '.lock';
 
-/** Returns what unlocks the file and never throws, or nothing if it is locked. Throws if the folder cannot have a socket. */
+/** Returns what unlocks the file and never throws, or nothing if it is locked. Throws if no lock can be made, as on a full disk. */
 export async function lock(file: string): Promise<(() => Promise<void>) | undefined> {
   const folder = file + LOCK_SUFFIX;
   if (!(await clearLock(folder))) return undefined;
@@ -22,12 +22,13 @@ export async function lock(file: string): Promise<(() => Promise<void>) | undefi
   try {
     await mkdir(fresh, { mode: 0o700 });
     await writeFile(path.join(fresh, beacon.name), '', { mode: 0o600 });
-    await rename(fresh, folder);
-    return () => leave(folder);
-  } catch {
+  } catch (error) {
     await leave(fresh);
-    return undefined;
+    throw error;
   }
+  if (await rename(fresh, folder).then(() => true, () => false)) return () => leave(folder);
+  await leave(fresh);
+  return undefined;
 }
 
 /** Removes a lock's folder if its holder is dead, and reports whether the lock is free. */

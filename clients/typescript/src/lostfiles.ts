@@ -77,11 +77,11 @@ export class LostFiles {
     if (lost) this.#know(lost);
   }
 
-  /** Locks the file that fits a checkout best. */
-  async claim(kind: string): Promise<Claim | undefined> {
+  /** Locks the file that fits a checkout best, or `only` that of one lease. */
+  async claim(kind: string, only?: string): Promise<Claim | undefined> {
     const known = this.#known.get(tagOf(kind));
     if (!known) return undefined;
-    const best = [...known.values()].toSorted((a, b) => Number(b.kind === kind) - Number(a.kind === kind) || b.since - a.since);
+    const best = [...known.values()].filter(({ id }) => id === (only ?? id)).toSorted((a, b) => Number(b.kind === kind) - Number(a.kind === kind) || b.since - a.since);
     for (const lost of best) {
       // oxlint-disable-next-line no-await-in-loop -- one is enough
       const claim = known.delete(lost.id) && (await this.#lock(lost));

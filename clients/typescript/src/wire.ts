@@ -221,6 +221,11 @@ export function replacingKey(leaseId: string, ttlSeconds: number): string {
   return `replaces:${leaseId}:${ttlSeconds}:${randomUUID()}`;
 }
 
+/** Returns the ID of the lease that a key names, or an empty string. */
+export function replacedBy(key: string): string {
+  return /^replaces:([^:]*)/.exec(key)?.[1] ?? '';
+}
+
 export function borrowSeconds(durationMs: number): number {
   if (Number.isFinite(durationMs) && durationMs > 0) return Math.ceil(durationMs / 1000);
   throw new ConfigError('durationMs must be a number of milliseconds above 0');

@@ -44,6 +44,21 @@ for (const way of ['lease', 'scope', 'id'] as const) {
   });
 }
 
+test('a retry under the key of an error uses up the file', async (t) => {
+  const server = await Server.start(t);
+  const leaseDir = folder(t);
+  const client = server.client({ leaseDir });
+  server.ttlMs = 1000;
+  server.before = (op) => (op === 'heartbeat' ? 'cut' : undefined);
+  const lease = await client.checkout({ user });
+  await until(() => lease.signal.aborted);
+  server.ttlMs = 300_000;
+  await (await client.checkout({ user, idempotencyKey: 'job-1' })).return();
+  assert.equal(readdirSync(leaseDir).length, 1);
+  await (await client.checkout({ user, idempotencyKey: 'replaces:lease-1:0:first' })).return();
+  assert.deepEqual([server.continued(), readdirSync(leaseDir)], [['lease-1'], []]);
+});
+
 test('claims at the same time get the count first, and then the newest', async (t) => {
   const dir = folder(t);
   for (const [age, name] of [`${TWO}-two`, `${ONE}-new`, `${ONE}-old`].entries()) {

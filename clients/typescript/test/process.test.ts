@@ -174,6 +174,33 @@ test('the leases of an earlier boot are continued, but not on a disk that may be
   assert.deepEqual(server.continued(), ['lease-1']);
 });
 
+test('a living process keeps its seats, though it seems to be of an earlier boot', async (t) => {
+  const server = await Server.start(t);
+  const leaseDir = folder(t);
+  await start(t, server, leaseDir);
+  for (const name of readdirSync(leaseDir)) {
+    if (name.endsWith('.sock')) utimesSync(path.join(leaseDir, name), 0, 0);
+    renameSync(path.join(leaseDir, name), path.join(leaseDir, name.replace(/-[\da-f]{12}-/, '-000000000000-')));
+  }
+  t.mock.method(fs, 'statfs', async () => ({ type: 0xef53 }));
+  syncBuiltinESMExports();
+  await server.client({ leaseDir }).checkout({ user: 'child' });
+  assert.deepEqual([server.all('return'), server.continued()], [[], []]);
+});
+
+test('the seats of the dead are returned, though the disk is full', async (t) => {
+  const server = await Server.start(t);
+  const leaseDir = folder(t);
+  const { child, exit } = await start(t, server, leaseDir);
+  child.kill('SIGKILL');
+  await exit;
+  const full = t.mock.method(fs, 'mkdir', () => Promise.reject(new Error('ENOSPC')));
+  syncBuiltinESMExports();
+  t.after(() => (full.mock.restore(), syncBuiltinESMExports()));
+  await server.client({ leaseDir }).checkout({ user: 'child' });
+  assert.deepEqual(server.all('return').map((seen) => seen.lease_id), ['lease-1']);
+});
+
 test('the file stays small while leases come and go', (t) => {
   const leaseDir = folder(t);
   const file = new LeaseFile(readSettings({ serverUrl: 'http://a.localhost', apiKey: 'k', leaseDir }, {}));
