@@ -84,8 +84,11 @@ final class Leases {
         result,
         () -> {
           Checkout checkout = new Checkout(request, places, result);
+          String kind = LostFiles.kind(request);
+          // The caller's key names a lost lease if it is from the failure of such a checkout.
+          String key = request.idempotencyKey;
           LostFiles.Claim claim =
-              request.idempotencyKey == null ? lostFiles.claim(LostFiles.kind(request)) : null;
+              key == null ? lostFiles.claim(kind) : lostFiles.claimNamed(kind, key);
           if (claim == null) {
             ask(
                 checkout,
@@ -136,7 +139,9 @@ final class Leases {
         };
     String id = claim.leaseId();
     Runnable next = () -> ask(checkout, Call.replacingKey(id, 0), first);
-    if (swept.contains(id)) {
+    if (checkout.request().idempotencyKey != null) {
+      ask(checkout, checkout.request().key(), last);
+    } else if (swept.contains(id)) {
       next.run();
     } else {
       call(Call.giveBack(id, true), RECOVERY_LIMIT)

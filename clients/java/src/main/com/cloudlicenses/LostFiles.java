@@ -161,6 +161,14 @@ final class LostFiles {
     return known.computeIfAbsent(tag(lost.kind), tag -> new HashMap<>());
   }
 
+  /** Locks the file of the lease that a key names. Returns null if there is none. */
+  Claim claimNamed(String kind, String key) {
+    String id = key.startsWith("replaces:") ? key.split(":", 3)[1] : "";
+    Lost lost = known.getOrDefault(tag(kind), Map.of()).get(id);
+    Claim claim = lost == null ? null : new Claim(lost);
+    return claim != null && claim.take() ? claim : null;
+  }
+
   /** Locks the file that fits a checkout best. Returns null if there is none. */
   Claim claim(String kind) {
     List<Lost> best = new ArrayList<>(known.getOrDefault(tag(kind), Map.of()).values());

@@ -94,6 +94,27 @@ class LostFilesTest {
   }
 
   @Test
+  void aRetryUnderTheKeyOfAFailureUsesUpTheFile() {
+    try (FakeServer server = new FakeServer()) {
+      VirtualLoop loop = new VirtualLoop(new AtomicLong());
+      Leases leases =
+          new Leases(Settings.of(server.client().leaseFile(true).leaseDirectory(directory)), loop);
+      List.of("a", "b").forEach(id -> leases.lostFiles.add(id, ONE));
+      List<String> keys = List.of("job-1", "replaces:a:0:first");
+      for (String key : keys) {
+        leases.checkout(ALICE.withIdempotencyKey(key), place -> {}, new CompletableFuture<>());
+        loop.run(1);
+      }
+      leases.close();
+      loop.run(4);
+      assertEquals(keys, server.all("checkout").stream().map(seen -> seen.key()).toList());
+      assertEquals(
+          List.of(true),
+          files(directory).stream().map(file -> file.toString().endsWith("-b.lost")).toList());
+    }
+  }
+
+  @Test
   void theCountComesFirstAndThenTheNewest() throws Exception {
     file("p-java-" + LostFiles.kind(ALICE.withCount(2)) + "-two", 0);
     file("p-java-" + ONE + "-new", 1);
