@@ -27,6 +27,7 @@ type Client struct {
 	seen    atomic.Pointer[sighting]
 	notes   *leaseNotes
 	lost    lostLeases
+	lapsed  sync.Map  // see returnOf
 	swept   sync.Once // see endLeft
 	gather  gatherer
 	sleep   sleepWatch
@@ -191,8 +192,11 @@ func presentCertificate(own *http.Client, certFile, keyFile string) error {
 	return nil
 }
 
-// Close closes idle connections. It does not return leases: do that first.
-func (c *Client) Close() { c.http.CloseIdleConnections() }
+// Close closes idle connections, and leaves lost leases to other clients. It does not return leases: do that first.
+func (c *Client) Close() {
+	c.http.CloseIdleConnections()
+	c.lost.release()
+}
 
 // ServerURL returns the URL that the client was made for, without a trailing slash.
 func (c *Client) ServerURL() string { return c.home.String() }

@@ -153,7 +153,7 @@ func (l *Lease) extend(ctx context.Context, body leaseBody) (err error) {
 // for one more heartbeat interval, so it may still have this one, and would refuse a new checkout because of it. Resume
 // returns a Lease of the same seats that is not lost. If they are gone, its error is that of Client.Heartbeat.
 //
-// From its first call on, only this client's checkouts continue the lease's use, and not those of another process.
+// From its first call until Client.Close, only this client's checkouts continue the lease's use, and not those of another process.
 func (l *Lease) Resume(ctx context.Context) (*Lease, error) {
 	if l.Borrowed {
 		return nil, fmt.Errorf("%w: a lease of a borrowed seat is not resumed: check out again", ErrNotBorrowed)
@@ -172,6 +172,7 @@ func (l *Lease) Resume(ctx context.Context) (*Lease, error) {
 	if l.client.lost.settle(lost, err == nil); err != nil {
 		return nil, err
 	}
+	l.client.lapsed.Delete(resumed.ID)
 	return resumed, nil
 }
 
@@ -301,8 +302,12 @@ func (l *Lease) lose(cause error) {
 		return
 	}
 	l.cause = cause
-	lapsedOrRefused := errors.Is(cause, ErrLeaseLapsed) || refusedByServer(cause) && !errors.Is(cause, ErrLeaseReleased)
-	if lapsedOrRefused && l.stop != nil && !l.Borrowed {
+	lapsed := errors.Is(cause, ErrLeaseLapsed)
+	if lapsed {
+		l.client.lapsed.Store(l.id, true)
+	}
+	refused := refusedByServer(cause) && !errors.Is(cause, ErrLeaseReleased)
+	if (lapsed || refused) && l.stop != nil && !l.Borrowed {
 		l.client.lost.add(leaseNote{id: l.id, kind: l.again.kind()})
 	}
 	close(l.lostLocked())
@@ -352,7 +357,7 @@ func (l *Lease) giveBack(ctx context.Context, crashed bool) error {
 		return err
 	}
 	if !l.Borrowed {
-		err := l.client.giveBack(ctx, l.CurrentID(), crashed || errors.Is(l.Err(), ErrLeaseLapsed))
+		err := l.client.giveBack(ctx, l.CurrentID(), crashed)
 		if gone(err) {
 			l.lose(err)
 		}

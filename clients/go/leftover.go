@@ -2,7 +2,6 @@ package licenseclient
 
 import (
 	"context"
-	"errors"
 	"io"
 	"io/fs"
 	"os"
@@ -92,9 +91,17 @@ func (c *Client) returnCrashed(ctx context.Context, notes []leaseNote) bool {
 		for i, note := range some {
 			returns[i] = operation{path: pathReturn, lease: note.id, crashed: true}
 		}
-		var refusal *Error
-		if err := c.batch(ctx, returns, false, &batchReply{}); err != nil && !errors.As(err, &refusal) {
-			return false
+		reply := &batchReply{}
+		if err := c.batch(ctx, returns, false, reply); err != nil {
+			if !refusedByServer(err) {
+				return false
+			}
+			continue
+		}
+		for i := range returns {
+			if _, _, err := reply.outcome(i, &returns[i], &Receipt{}); err != nil && !refusedByServer(err) {
+				return false
+			}
 		}
 	}
 	return true

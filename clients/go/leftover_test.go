@@ -279,9 +279,17 @@ func TestAllThatWasLeftIsLookedAt(t *testing.T) {
 // A refusal is final, so that the file is not tried at every start.
 func TestLeftLeasesThatTheServerRefusesToEnd(t *testing.T) {
 	onStage(t, "", func(t *testing.T, s *stage) {
-		for answer, done := range map[*cue]bool{new(refused(400, ErrMalformedRequest)): true, &unnamed: false} {
+		for answer, done := range map[*cue]bool{
+			new(refused(400, ErrMalformedRequest)):                true,
+			new(results(`{"status":410,"code":"lease_expired"}`)): true,
+			&unnamed:                                 false,
+			{status: 503, body: "a balancer's page"}: false,
+			new(results(`{"status":503,"code":"no_leader","retryable":true}`)): false,
+		} {
 			s.script(*answer)
-			wantEqual(t, s.returnCrashed(t.Context(), []leaseNote{{id: "lease-9"}}), done)
+			ctx, cancel := context.WithTimeout(t.Context(), leftLimit)
+			wantEqual(t, s.returnCrashed(ctx, []leaseNote{{id: "lease-9"}}), done)
+			cancel()
 		}
 	})
 }

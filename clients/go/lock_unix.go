@@ -24,13 +24,16 @@ func createLocked(dir, name string) (*os.File, error) {
 	return file, nil
 }
 
-// lockExisting opens and locks a file. It fails if a process has it locked.
+// lockExisting opens and locks a file. It fails if a process has it locked, or has deleted it before letting go.
 func lockExisting(path string) (*os.File, error) {
 	file, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return nil, err
 	}
-	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
+	if err = syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err == nil {
+		_, err = os.Stat(path)
+	}
+	if err != nil {
 		_ = file.Close()
 		return nil, err
 	}

@@ -66,7 +66,7 @@ func (s *lostLeases) add(note leaseNote) {
 // create makes the file of a lost lease, or returns nil.
 func (s *lostLeases) create(note leaseNote) *lostLease {
 	lost := s.named(s.notes.prefix + note.kind + "-" + note.id + lostSuffix)
-	if lost == nil || s.notes.dir == "" {
+	if lost == nil || s.notes.dir == "" || os.MkdirAll(s.notes.dir, 0o700) != nil {
 		return nil
 	}
 	file, err := os.OpenFile(lost.path, os.O_CREATE|os.O_WRONLY, 0o600)
@@ -132,11 +132,6 @@ func (s *lostLeases) take(lost *lostLease) bool {
 	}
 	if lost.file == nil {
 		file, err := lockExisting(lost.path)
-		if err == nil {
-			if _, err = os.Stat(lost.path); err != nil { // whoever had the lock has deleted it
-				_ = file.Close()
-			}
-		}
 		if errors.Is(err, fs.ErrNotExist) {
 			s.forget(lost)
 		}
@@ -184,13 +179,28 @@ func (s *lostLeases) settle(lost *lostLease, continued bool) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	switch lost.claimed = false; {
-	case continued:
+	if lost.claimed = false; continued {
 		discard(lost.file, lost.path)
 		s.forget(lost)
-	case !lost.reserved:
-		_ = lost.file.Close()
-		lost.file = nil
+	} else {
+		lost.unlockIfIdle()
+	}
+}
+
+// release undoes reserve for all leases.
+func (s *lostLeases) release() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, lost := range s.byID {
+		lost.reserved = false
+		lost.unlockIfIdle()
+	}
+}
+
+func (l *lostLease) unlockIfIdle() {
+	if l.file != nil && !l.claimed && !l.reserved {
+		_ = l.file.Close()
+		l.file = nil
 	}
 }
 

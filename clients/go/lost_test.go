@@ -163,7 +163,11 @@ func TestALapsedLeaseIsReturnedAsCrashed(t *testing.T) {
 		lease := s.lapse(annsCAD)
 		s.script(receipt)
 		wantError(t, lease.Return(t.Context()), nil)
-		s.heard(`return {"lease_id":"lease-1","crashed":true}`)
+		wantError(t, errorOf(s.Return(t.Context(), "lease-1")), nil)
+		s.script(crashReceipt)
+		wantError(t, errorOf(s.Batch(t.Context(), []Operation{ReturnOp("lease-1")})), nil)
+		const crashed = `return {"lease_id":"lease-1","crashed":true}`
+		s.heard(crashed, crashed, endsFirst)
 		wantEqual(t, s.continues(s.nextStart(), annsCAD), "lease-1")
 	})
 }
@@ -175,8 +179,20 @@ func TestNoOtherStartContinuesALeaseThatIsResumed(t *testing.T) {
 		wantError(t, errorOf(lease.Resume(t.Context())), context.DeadlineExceeded)
 		wantEqual(t, s.continues(s.nextStart(), annsCAD), "")
 		s.script(extended(time.Now().Add(time.Minute), ""))
-		wantError(t, errorOf(lease.Resume(t.Context())), nil)
-		wantEqual(t, s.lostFiles(), nil)
+		resumed, err := lease.Resume(t.Context())
+		wantEqual(t, []any{err, s.lostFiles()}, []any{nil, []string(nil)})
+		s.requests()
+		s.script(receipt)
+		wantError(t, resumed.Return(t.Context()), nil)
+		s.heard(`return {"lease_id":"lease-1"}`)
+	})
+}
+
+func TestAClosedClientLeavesItsLostLeaseToTheNext(t *testing.T) {
+	onStage(t, "", func(t *testing.T, s *stage) {
+		wantError(t, errorOf(s.lapse(annsCAD).Resume(t.Context())), context.DeadlineExceeded)
+		s.Close()
+		wantEqual(t, s.continues(s.nextStart(), annsCAD), "lease-1")
 	})
 }
 
