@@ -4,7 +4,7 @@
 //! checkout claims one by locking it. Clients in other languages share them. Errors are ignored.
 
 use std::collections::HashMap;
-use std::fs::{DirEntry, OpenOptions};
+use std::fs::{self, DirEntry, OpenOptions};
 use std::io::ErrorKind;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -18,6 +18,9 @@ use crate::{Code, Error, machine, random};
 const SUFFIX: &str = ".lost";
 /// How long the server remembers a lease that has ended.
 const FORGET_AFTER: Duration = Duration::from_secs(24 * 3600);
+/// Further claims keep only this client's checkouts apart. Each lock takes a descriptor, and a
+/// thousand checkouts at once would leave none for their connections.
+const MOST_LOCKS: usize = 128;
 
 /// Returns the kind of a checkout: a tag of its product and user, a hyphen, and its count.
 pub(crate) fn kind_of(product_id: &str, user: &str, count: u32) -> String {
@@ -38,7 +41,8 @@ struct Lost {
 /// A lost lease that one checkout has to itself. Dropping this leaves it to the next.
 pub(crate) struct Continuation {
     lost: Arc<Lost>,
-    file: Option<Locked>,
+    /// With its share of `LostLeases::locks`.
+    file: Option<(Locked, Arc<()>)>,
     refused: bool,
 }
 
@@ -61,7 +65,7 @@ impl Continuation {
 
 impl Drop for Continuation {
     fn drop(&mut self) {
-        if let Some(file) = self.file.take() {
+        if let Some((file, _)) = self.file.take() {
             file.unlock();
         }
     }
@@ -73,11 +77,13 @@ pub(crate) struct LostLeases {
     prefix: String,
     /// By tag, the oldest first. One that has a second owner is claimed.
     known: HashMap<String, Vec<Arc<Lost>>>,
+    /// Has a further owner for each lock that is held.
+    locks: Arc<()>,
 }
 
 impl LostLeases {
     pub fn new(dir: Option<PathBuf>, prefix: String) -> Self {
-        Self { dir, prefix, known: HashMap::new() }
+        Self { dir, prefix, known: HashMap::new(), locks: Arc::default() }
     }
 
     /// Makes a lease's file, unless it has one.
@@ -141,8 +147,9 @@ impl LostLeases {
                 }
                 match Locked::existing(lost.path.clone()) {
                     Ok(file) => {
-                        let (lost, file) = (lost.clone(), Some(file));
-                        return Some(Continuation { lost, file, refused: false });
+                        let has_room = Arc::strong_count(&self.locks) <= MOST_LOCKS;
+                        let file = has_room.then(|| (file, self.locks.clone()));
+                        return Some(Continuation { lost: lost.clone(), file, refused: false });
                     }
                     Err(error) if error.kind() == ErrorKind::NotFound => drop(known.remove(index)),
                     Err(_) => {}
@@ -157,8 +164,27 @@ impl LostLeases {
         if let Some(known) = self.known.get_mut(tag_of(&claimed.lost.kind)) {
             known.retain(|lost| !Arc::ptr_eq(lost, &claimed.lost));
         }
-        if let Some(file) = claimed.file.take() {
-            file.discard();
+        match claimed.file.take() {
+            Some((file, _)) => file.discard(),
+            None => drop(fs::remove_file(&claimed.lost.path)),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tests::Folder;
+
+    #[test]
+    fn many_claims_take_few_descriptors() {
+        let folder = Folder::new();
+        let mut lost = LostLeases::new(Some(folder.0.clone()), "prefix-".into());
+        (0..2 * MOST_LOCKS).for_each(|n| lost.add("tag-1", &format!("lease-{n}")));
+        let claims: Vec<_> = (0..3 * MOST_LOCKS).filter_map(|_| lost.claim("tag-1")).collect();
+        assert_eq!(claims.len(), 2 * MOST_LOCKS);
+        assert_eq!(claims.iter().filter(|claim| claim.file.is_some()).count(), MOST_LOCKS);
+        claims.into_iter().for_each(|claim| lost.remove(claim));
+        assert_eq!(fs::read_dir(&folder.0).unwrap().count(), 0);
     }
 }
