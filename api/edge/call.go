@@ -120,6 +120,7 @@ func (s *Server) Release(c *Call) {
 	c.HTTP, c.Route, c.PathID, c.Tenant, c.code, c.Err, c.User = nil, nil, nil, "", "", nil, nil
 	c.Site, c.Vendor, c.Key, c.Refusal = site{}, "", nil, nil
 	c.load, c.weight, c.decided, c.traced, c.Waited, c.Granted = nil, 0, false, nil, 0, 0
+	c.forwarded, c.followsAnother = false, false
 	c.Decoder.Reset(nil)
 	c.Op = body.Operation{}
 	c.Caller, c.Session = license.Caller{}, [32]byte{}

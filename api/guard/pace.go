@@ -102,8 +102,8 @@ type paced struct {
 
 // Accept implements net.Listener.
 func (l *paced) Accept() (net.Conn, error) {
-	l.giveWay()
 	for {
+		l.giveWay()
 		conn, err := l.Listener.Accept()
 		if err != nil {
 			return nil, err
