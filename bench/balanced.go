@@ -19,29 +19,23 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/security/pki"
 )
 
-// balanced measures workstations behind HAProxy with the manual's recipe: first with a connection each, and then
-// with a new one for each heartbeat.
+// seatingEvery is the pause between two workstations' starts. HAProxy's handshakes cost more than a node's.
+const seatingEvery = 10 * time.Millisecond
+
+// balanced measures workstations that keep a connection each to HAProxy, which has the manual's recipe.
 func (r *runner) balanced(ctx context.Context) error {
-	program, err := exec.LookPath("haproxy")
-	if err != nil {
+	program, missing := exec.LookPath("haproxy")
+	free, err := addresses(1)
+	if err := errors.Join(missing, err); err != nil {
 		return err
 	}
-	for _, wiring := range []wiring{{name: "HAProxy, kept connections", http2: true}, {name: "HAProxy, a handshake for each heartbeat", closes: true}} {
-		free, err := addresses(1)
-		if err != nil {
-			return err
-		}
-		wiring.front = free[0]
-		proxy := new(haproxy)
-		proxy.argv = []string{program}
-		if _, err := r.tell(ctx, 0, story{
-			scenario: "balanced", wiring: wiring, prepare: proxy.prepare, run: proxy.watch,
-			seats: func(*overload) float64 { return float64(r.cfg.Sizes.Connected) },
-		}); err != nil {
-			return err
-		}
-	}
-	return nil
+	proxy, n := new(haproxy), r.cfg.Sizes.Connected
+	proxy.argv = []string{program}
+	_, err = r.tell(ctx, 0, story{
+		scenario: "balanced", wiring: wiring{name: "HAProxy ends TLS", http2: true, front: free[0]}, prepare: proxy.prepare, run: proxy.watch,
+		seats: func(*overload) float64 { return float64(n) }, seating: time.Duration(n) * seatingEvery,
+	})
+	return err
 }
 
 // haproxy is a balancer that ends TLS.

@@ -123,12 +123,12 @@ func TestConnections(t *testing.T) {
 func TestOverload(t *testing.T) {
 	t.Parallel()
 	cfg := quickConfig(t)
-	cfg.Scenarios, cfg.Nodes = []string{"surge", "crowd", "farm", "outage", "rush"}, 1
+	cfg.Scenarios, cfg.Nodes = []string{"surge", "farm", "outage", "rush"}, 1
 	cfg.Sizes = Sizes{Connected: 40, Beat: 300 * time.Millisecond, NodeCores: 0.2}
 	report, err := Run(t.Context(), cfg)
 	require.NoError(t, err)
-	require.Len(t, report.Results, 9, "all but the last measure the capacity first")
-	for i, r := range report.Results[:8] {
+	require.Len(t, report.Results, 7, "all but the last measure the capacity first")
+	for i, r := range report.Results[:6] {
 		require.Contains(t, r.Figures, figureSaturated)
 		if i%2 == 1 {
 			require.Positive(t, r.Figures["workstations"], r.Scenario)
@@ -137,7 +137,7 @@ func TestOverload(t *testing.T) {
 			require.Zero(t, r.Figures["bystander_failed"]+r.Figures["elections"], r.Scenario)
 		}
 	}
-	rush := report.Results[8].Figures
+	rush := report.Results[6].Figures
 	require.Positive(t, rush["checkout_longest_ms"])
 	require.Zero(t, rush["checkout_failed"])
 }

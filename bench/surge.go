@@ -9,9 +9,9 @@ import (
 	"math"
 	"runtime/debug"
 	"sync"
+	"syscall"
 	"time"
 
-	licenseclient "github.com/cloudlicenses/cloudlicenses/clients/go"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
@@ -36,8 +36,6 @@ const (
 	rushClients   = 1500
 	// clientsGC is the GOGC of the clients, which share a heap only here.
 	clientsGC = 400
-	// keptEvery is the bystander's pause. With less, it would take much of a throttled node's time.
-	keptEvery = 250 * time.Millisecond
 )
 
 // overload is a cluster with one group, whose nodes are about to be throttled.
@@ -45,10 +43,8 @@ type overload struct {
 	*workstations
 	figures map[string]float64
 	// capacity is how many heartbeats a second its leader serves, with a new connection for each.
-	capacity float64
-	// bystander is another tenant, and kept its client, which has one connection to the leader or the balancer.
-	bystander Tenant
-	kept      *licenseclient.Client
+	capacity  float64
+	bystander *bystander // nil without workstations
 }
 
 // story is what happens to a cluster once its workstations have their seats. Their leases then have every age.
@@ -59,7 +55,9 @@ type story struct {
 	prepare func(*overload, context.Context) (stop func(), err error)
 	// seats returns the number of workstations; nil: there are none.
 	seats func(o *overload) float64
-	run   func(*overload, context.Context) error
+	// seating is the time within which they start, if that is longer than an interval.
+	seating time.Duration
+	run     func(*overload, context.Context) error
 }
 
 var (
@@ -200,15 +198,16 @@ func (r *runner) play(ctx context.Context, o *overload, s story) error {
 		}
 		defer stop()
 	}
-	if err := o.connectBystander(ctx); err != nil {
-		return err
-	}
-	defer o.kept.Close()
 	var seats int
 	if s.seats != nil {
+		var err error
+		if o.bystander, err = r.startBystander(ctx, o.workstations); err != nil {
+			return err
+		}
+		defer func() { _ = o.bystander.stop(syscall.SIGKILL) }() // if the story ends early
 		seats = int(math.Ceil(s.seats(o)))
 	}
-	if err := o.start(ctx, seats, o.beat); err != nil {
+	if err := o.start(ctx, seats, max(o.beat, s.seating)); err != nil {
 		return err
 	}
 	before, err := o.rig.terms(ctx)
@@ -223,18 +222,6 @@ func (r *runner) play(ctx context.Context, o *overload, s story) error {
 	after, unknown := o.rig.terms(ctx)
 	o.figures["elections"] = after - before
 	return errors.Join(err, unknown)
-}
-
-// connectBystander checks a seat out and returns it, which takes its client to the leader.
-func (o *overload) connectBystander(ctx context.Context) (err error) {
-	if o.bystander, err = o.rig.createTenant(ctx, "bystander", benchProduct, 1); err != nil {
-		return err
-	}
-	if o.kept, err = o.clientAt(o.entries[0], o.bystander, wiring{http2: true}); err != nil {
-		return err
-	}
-	_, err = o.visitOnce(ctx, 0, o.bystander, o.kept)
-	return err
 }
 
 func (o *overload) beatsOf(n float64) time.Duration { return time.Duration(n * float64(o.beat)) }
@@ -259,11 +246,13 @@ func (o *overload) count(ctx context.Context, length time.Duration) error {
 
 // watch is count, beside a bystander on a kept connection.
 func (o *overload) watch(ctx context.Context, length time.Duration) error {
-	var visitor sync.WaitGroup
-	var v *visits
-	visitor.Go(func() { v = o.visit(ctx, o.bystander, o.kept, keptEvery, length) })
-	err := o.count(ctx, length)
-	visitor.Wait()
-	v.note("bystander", o.figures)
+	begin := time.Now()
+	if err := o.count(ctx, length); err != nil {
+		return err
+	}
+	v, err := o.bystander.leave(begin)
+	if err == nil {
+		v.note("bystander", o.figures)
+	}
 	return err
 }

@@ -23,6 +23,8 @@ const (
 	throttleTick = time.Millisecond
 	// longestStop is well below an election timeout. What a node still owes after it, it pays with the next one.
 	longestStop = 50 * time.Millisecond
+	// mostOwed bounds that. A node has more to pay only if the throttle itself was late, which must not stall it.
+	mostOwed = 3 * longestStop
 	// lateTick is the delay of a timer from which the clients were short of processor time.
 	lateTick = 20 * time.Millisecond
 	// saturatedAt is the share of the time, lost to such delays, from which they were a bottleneck too.
@@ -37,7 +39,8 @@ func Throttle(ctx context.Context, share float64, pids []int) {
 			var owed time.Duration // for how long it must be stopped; negative: it has saved that
 			for at, used := time.Now(), processorTime(pid); pause(ctx, throttleTick) == nil; {
 				now, total := time.Now(), processorTime(pid)
-				owed = max(owed+time.Duration(float64(total-used)/share)-now.Sub(at), -longestStop)
+				owed += time.Duration(float64(total-used)/share) - now.Sub(at)
+				owed = min(max(owed, -longestStop), mostOwed)
 				at, used = now, total
 				if owed > 0 && syscall.Kill(pid, syscall.SIGSTOP) == nil {
 					time.Sleep(min(owed, longestStop))

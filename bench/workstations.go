@@ -70,21 +70,13 @@ func newWorkstations(s *subject, wiring wiring, beat time.Duration) (*workstatio
 
 // client returns that of the i-th workstation.
 func (w *workstations) client(i int, tenant Tenant) (*licenseclient.Client, error) {
-	return w.clientAt(w.entries[i%len(w.entries)], tenant, w.wiring)
-}
-
-func (w *workstations) clientAt(entry string, tenant Tenant, wiring wiring) (*licenseclient.Client, error) {
-	host := tenant.ID + "." + domain
-	_, port, _ := net.SplitHostPort(entry) // addresses has made it
 	t := licenseclient.DefaultTransport()
 	t.TLSClientConfig = &tls.Config{RootCAs: w.rig.tls.RootCAs, MinVersion: tls.VersionTLS12}
-	if tenant == w.tenant {
-		t.IdleConnTimeout = time.Duration(float64(t.IdleConnTimeout) * w.beat.Seconds() / usualBeat.Seconds())
-	}
-	t.DisableKeepAlives = wiring.closes
+	t.IdleConnTimeout = time.Duration(float64(t.IdleConnTimeout) * w.beat.Seconds() / usualBeat.Seconds())
+	t.DisableKeepAlives = w.wiring.closes
 	t.Protocols = new(http.Protocols)
 	t.Protocols.SetHTTP1(true)
-	t.Protocols.SetHTTP2(wiring.http2)
+	t.Protocols.SetHTTP2(w.wiring.http2)
 	dial := t.DialContext
 	t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		if tenant != w.tenant {
@@ -95,10 +87,17 @@ func (w *workstations) clientAt(entry string, tenant Tenant, wiring wiring) (*li
 		}
 		return dial(ctx, network, address)
 	}
-	return licenseclient.New(licenseclient.Options{
-		ServerURL: "https://" + net.JoinHostPort(host, port), APIKey: tenant.Key, LeaseDir: os.DevNull, Separate: true,
-		HTTPClient: &http.Client{Transport: t},
-	})
+	return clientWith(tenantURL(w.entries[i%len(w.entries)], tenant), tenant.Key, t)
+}
+
+func clientWith(url, key string, t *http.Transport) (*licenseclient.Client, error) {
+	return licenseclient.New(licenseclient.Options{ServerURL: url, APIKey: key, LeaseDir: os.DevNull, Separate: true, HTTPClient: &http.Client{Transport: t}})
+}
+
+// tenantURL returns a tenant's URL at a loopback address.
+func tenantURL(address string, tenant Tenant) string {
+	_, port, _ := net.SplitHostPort(address) // addresses has made it
+	return "https://" + net.JoinHostPort(tenant.ID+"."+domain, port)
 }
 
 // start starts n workstations, evenly over a time. They run until ctx ends.
@@ -181,29 +180,34 @@ func (w *workstations) visit(ctx context.Context, tenant Tenant, client *license
 	return v
 }
 
-func (v *visits) add(took time.Duration, err error) {
+func (v *visits) add(took time.Duration, ok bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.millis = append(v.millis, took.Seconds()*1000); err != nil {
+	if v.millis = append(v.millis, took.Seconds()*1000); !ok {
 		v.failed++
 	}
 }
 
-// visitOnce returns how long the checkout took.
-func (w *workstations) visitOnce(ctx context.Context, i int, tenant Tenant, client *licenseclient.Client) (_ time.Duration, err error) {
+// visitOnce returns how long the checkout took, and whether all went well.
+func (w *workstations) visitOnce(ctx context.Context, i int, tenant Tenant, client *licenseclient.Client) (time.Duration, bool) {
 	if client == nil {
+		var err error
 		if client, err = w.client(i, tenant); err != nil {
-			return 0, err
+			return 0, false
 		}
 		defer client.Close()
 	}
+	return visitWith(ctx, i, client)
+}
+
+func visitWith(ctx context.Context, i int, client *licenseclient.Client) (time.Duration, bool) {
 	begin := time.Now()
 	lease, err := client.Checkout(ctx, seatFor(engineer(i), 0))
 	took := time.Since(begin)
 	if err == nil {
 		err = lease.Return(ctx)
 	}
-	return took, err
+	return took, err == nil
 }
 
 // note adds the figures of the visits, with their names beginning with who.

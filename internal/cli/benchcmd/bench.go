@@ -132,7 +132,7 @@ floor's lone caller, who waits for one sync and one round trip.`,
 	}
 	cmd.Flags().SortFlags = false
 	addBenchFlags(cmd.Flags(), &cfg, &flags)
-	cmd.AddCommand(newBenchCompareCommand(), newBenchScaleCommand(), newEchoServerCommand(), newFloorServerCommand(), newTLSServerCommand(), newThrottleCommand())
+	cmd.AddCommand(newBenchCompareCommand(), newBenchScaleCommand(), newEchoServerCommand(), newFloorServerCommand(), newTLSServerCommand(), newThrottleCommand(), newBystanderCommand())
 	return cmd
 }
 

@@ -3,6 +3,7 @@
 package benchcmd
 
 import (
+	"os"
 	"os/signal"
 	"slices"
 	"syscall"
@@ -79,10 +80,12 @@ func newThrottleCommand() *cobra.Command {
 	var cores float64
 	var pids []int
 	cmd := &cobra.Command{
-		Use:    "throttle",
-		Short:  "Limit the processor time of the nodes that bench has started",
-		Hidden: true,
-		Args:   cmdutil.NoArgs,
+		Use:     "throttle",
+		Short:   "Limit the processor time of the nodes that bench has started",
+		Hidden:  true,
+		Long:    "Stops each process whenever it has used more than its share. Runs until it is stopped.",
+		Example: `  cloudlicenses bench throttle --cores 0.1 --pid 4711`,
+		Args:    cmdutil.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if cores <= 0 || len(pids) == 0 || slices.Min(pids) < 1 {
 				return cmdutil.Usagef("want --cores above 0, and the --pid of each node")
@@ -95,5 +98,26 @@ func newThrottleCommand() *cobra.Command {
 	}
 	cmd.Flags().Float64Var(&cores, "cores", 0, "share of a core for each")
 	cmd.Flags().IntSliceVar(&pids, "pid", nil, "process of a node")
+	return cmd
+}
+
+// newBystanderCommand returns the command that times checkouts in the scenarios of overload.
+func newBystanderCommand() *cobra.Command {
+	var url, caFile string
+	cmd := &cobra.Command{
+		Use:     "bystander",
+		Short:   "Time checkouts over one connection",
+		Hidden:  true,
+		Long:    "Checks out a seat of p-0000 and returns it, with the key in LICENSE_API_KEY. Runs until it is stopped.",
+		Example: `  cloudlicenses bench bystander --url https://bench.localhost:9000 --ca-file certs/ca.crt`,
+		Args:    cmdutil.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGINT, syscall.SIGTERM)
+			defer stop()
+			return bench.StandBy(ctx, url, os.Getenv("LICENSE_API_KEY"), caFile, cmd.OutOrStdout())
+		},
+	}
+	cmd.Flags().StringVar(&url, "url", "", "the tenant's URL")
+	cmd.Flags().StringVar(&caFile, "ca-file", "", "ca.crt from 'cert create-ca'")
 	return cmd
 }
