@@ -19,8 +19,12 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/security/pki"
 )
 
-// seatingEvery is the pause between two workstations' starts. HAProxy's handshakes cost more than a node's.
-const seatingEvery = 10 * time.Millisecond
+const (
+	// seatingEvery is the pause between two workstations' starts. HAProxy's handshakes cost more than a node's.
+	seatingEvery = 25 * time.Millisecond
+	// balancedLeast is the shortest measurement.
+	balancedLeast = 20 * time.Second
+)
 
 // balanced measures workstations that keep a connection each to HAProxy, which has the manual's recipe.
 func (r *runner) balanced(ctx context.Context) error {
@@ -74,7 +78,7 @@ func (h *haproxy) prepare(o *overload, ctx context.Context) (stop func(), err er
 // watch notes what heartbeats cost the balancer, and how often it took a node out.
 func (h *haproxy) watch(o *overload, ctx context.Context) error {
 	used, beats := processorTime(h.PID()), o.beats.Load()
-	err := o.watch(ctx, o.beatsOf(overloadBeats))
+	err := o.watch(ctx, max(o.beatsOf(overloadBeats), balancedLeast))
 	used, beats = processorTime(h.PID())-used, o.beats.Load()-beats
 	o.figures["haproxy_cpu_us_per_heartbeat"] = float64(used.Microseconds() / max(beats, 1))
 	peak, unknown := procField(h.PID(), "status", "VmHWM:")

@@ -25,6 +25,9 @@ import (
 // and scales the clients' idle timeout with it.
 const usualBeat = core.DefaultTTL / 3
 
+// leastIdleMargin is by how much that timeout outlasts a pause at least, so that a stall of this process closes no connection.
+const leastIdleMargin = 2 * time.Second
+
 // wiring is how workstations are connected to the cluster.
 type wiring struct {
 	name   string
@@ -72,7 +75,7 @@ func newWorkstations(s *subject, wiring wiring, beat time.Duration) (*workstatio
 func (w *workstations) client(i int, tenant Tenant) (*licenseclient.Client, error) {
 	t := licenseclient.DefaultTransport()
 	t.TLSClientConfig = &tls.Config{RootCAs: w.rig.tls.RootCAs, MinVersion: tls.VersionTLS12}
-	t.IdleConnTimeout = time.Duration(float64(t.IdleConnTimeout) * w.beat.Seconds() / usualBeat.Seconds())
+	t.IdleConnTimeout = w.beat + max(time.Duration(float64(t.IdleConnTimeout-usualBeat)*w.beat.Seconds()/usualBeat.Seconds()), leastIdleMargin)
 	t.DisableKeepAlives = w.wiring.closes
 	t.Protocols = new(http.Protocols)
 	t.Protocols.SetHTTP1(true)
