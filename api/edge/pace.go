@@ -56,7 +56,7 @@ func (s *Server) TellCrowded(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-tick:
-			s.cfg.Node.SetCrowded(lately(s.room.Use().NotKeptAt) || lately(s.pace.Last()))
+			s.cfg.Node.Crowding().Tell(lately(s.room.Use().NotKeptAt) || lately(s.pace.Last()))
 		}
 	}
 }
@@ -66,7 +66,7 @@ func (c *Call) nameLeader(url string) {
 	if url == "" {
 		return
 	}
-	if node := c.server.cfg.Node; node == nil || c.busy() || !node.Crowded(url) {
+	if node := c.server.cfg.Node; node == nil || c.busy() || !node.Crowding().At(url) {
 		c.HTTP.Response.Header.Set(wire.HeaderLeader, url)
 	}
 }
