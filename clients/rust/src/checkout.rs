@@ -245,7 +245,8 @@ impl Order {
 
     /// Returns whether it is asked for once more after `error`, under another first key.
     pub fn falls_back(&mut self, error: &Error) -> bool {
-        self.continues.as_mut().is_some_and(|lost| lost.falls_back(error))
+        self.idempotency_key.is_none()
+            && self.continues.as_mut().is_some_and(|lost| lost.falls_back(error))
     }
 
     pub fn operation(&self, key: String) -> Operation {

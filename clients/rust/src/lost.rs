@@ -138,11 +138,21 @@ impl LostLeases {
 
     /// Claims the newest lease of this kind that is free, or else the newest with its tag.
     pub fn claim(&mut self, kind: &str) -> Option<Continuation> {
+        self.claim_if(kind, |_| true)
+    }
+
+    /// Claims the lease that a caller's key names, as that of an unfinished checkout's error may.
+    pub fn claim_named(&mut self, kind: &str, key: &str) -> Option<Continuation> {
+        let (lease_id, _) = key.strip_prefix("replaces:")?.split_once(':')?;
+        self.claim_if(kind, |lost| lost.lease_id == lease_id)
+    }
+
+    fn claim_if(&mut self, kind: &str, fits: impl Fn(&Lost) -> bool) -> Option<Continuation> {
         let known = self.known.get_mut(tag_of(kind))?;
         for same_count in [true, false] {
             for index in (0..known.len()).rev() {
                 let lost = &known[index];
-                if Arc::strong_count(lost) > 1 || (lost.kind == kind) != same_count {
+                if Arc::strong_count(lost) > 1 || (lost.kind == kind) != same_count || !fits(lost) {
                     continue;
                 }
                 match Locked::existing(lost.path.clone()) {

@@ -36,9 +36,11 @@ impl Engine {
     /// Gives a checkout a lost lease to continue, if there is one for it.
     pub(super) fn claim_for(&mut self, order: &mut Order) {
         self.begin_sweep();
-        if order.idempotency_key.is_none() {
-            order.continues = self.file.lost.claim(&order.kind);
+        if let Some(key) = &order.idempotency_key {
+            order.continues = self.file.lost.claim_named(&order.kind, key);
+            return;
         }
+        order.continues = self.file.lost.claim(&order.kind);
         let lease_id = order.continues.as_ref().map(|lost| lost.lease_id());
         if let Some(lease_id) = lease_id.filter(|id| !self.sweep.returned.contains(*id)) {
             self.sweep_up(lease_id);

@@ -182,6 +182,22 @@ fn another_user_or_a_chosen_key_continues_nothing() {
 }
 
 #[test]
+fn a_retry_under_the_key_of_an_error_uses_up_the_file() {
+    let folder = with_a_lost_lease();
+    put_lost(&folder, &format!("{PREFIX}-{ALICE}-1-newer"), Duration::ZERO);
+    let mut rig = Rig::within(&folder);
+    let chosen = "replaces:lease-1:0:first";
+    let mut refused = rig.check_out(0, Checkout::new("alice").idempotency_key(chosen));
+    rig.answer("checkout", 422, json!({ "code": "invalid_field" }));
+    assert!(ready(&mut refused).is_err());
+    assert_eq!(lost(&folder), ["1-lease-1", "1-newer"]);
+
+    drop(rig.check_out(1, Checkout::new("alice").idempotency_key(chosen)));
+    assert_eq!(key(&rig.answer("checkout", 201, grant("lease-2"))), chosen);
+    assert_eq!(lost(&folder), ["1-newer"]);
+}
+
+#[test]
 fn the_same_count_goes_first_then_the_newest_and_old_files_are_deleted() {
     let folder = Folder::new();
     for (name, hours) in [("1-b", 3), ("2-c", 1), ("1-a", 2), ("1-gone", 0), ("1-old", 25)] {
