@@ -92,17 +92,18 @@ LeasePtr Client::ask_server(const Checkout &request, const Watch &watch) {
     const Time deadline = boot_time() + recovery_limit;
     Lock held = enter_recovered();
     const Checkout wanted = completed(request, settings_);
-    const auto lost =
-        wanted.idempotency_key.empty() ? notes_.lost().claim(kind_of(wanted)) : std::nullopt;
+    const auto lost = notes_.lost().claim(kind_of(wanted), wanted.idempotency_key);
     if (!lost) {
         return ask(held, wanted, watch);
     }
     close_in_children(lost->file);
+    const bool repeats = !wanted.idempotency_key.empty();
     // A lease that the server still holds would block its own restart.
-    if (ended_.count(lost->lease_id) == 0 && timers_.now() < deadline) {
+    if (!repeats && ended_.count(lost->lease_id) == 0 && timers_.now() < deadline) {
         wait_on(changed_, held, start_crashed({lost->lease_id}, deadline));
     }
-    LeasePtr lease = continue_lost(held, wanted, watch, lost->lease_id);
+    LeasePtr lease =
+        repeats ? ask(held, wanted, watch) : continue_lost(held, wanted, watch, lost->lease_id);
     notes_.lost().remove(*lost);
     return lease;
 }

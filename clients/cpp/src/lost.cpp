@@ -61,7 +61,7 @@ void LostLeases::list(const std::vector<std::string> &names) {
     }
 }
 
-std::optional<Continuation> LostLeases::claim(const std::string &kind) {
+std::optional<Continuation> LostLeases::claim(const std::string &kind, const std::string &key) {
     const auto tagged = known_.find(tag_of(kind));
     if (tagged == known_.end()) {
         return std::nullopt;
@@ -70,6 +70,9 @@ std::optional<Continuation> LostLeases::claim(const std::string &kind) {
     for (const bool same_count : {true, false}) {
         for (auto lost = known.end(); lost != known.begin();) {
             if (--lost; !lost->claim.expired() || (lost->kind == kind) != same_count) {
+                continue;
+            }
+            if (!key.empty() && !starts_with(key, "replaces:" + lost->lease_id + ':')) {
                 continue;
             }
             if (const auto file = std::make_shared<File>(File::lock_existing(lost->path)); *file) {

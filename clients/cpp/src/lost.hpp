@@ -32,8 +32,9 @@ public:
     void add(const std::string &kind, const std::string &lease_id);
     // Knows from now on the files of its prefix among these, and deletes old ones of any.
     void list(const std::vector<std::string> &names);
-    // The newest lease of this kind that is free, or else the newest with its tag.
-    std::optional<Continuation> claim(const std::string &kind);
+    // The newest lease of this kind that is free, or else the newest with its tag. If the
+    // caller has chosen a key, only the lease that it names, as the key of a failure may.
+    std::optional<Continuation> claim(const std::string &kind, const std::string &key = "");
     // Deletes the file of a checkout that has been granted.
     void remove(const Continuation &claimed);
 

@@ -373,6 +373,27 @@ TEST(Host, AChildDoesNotKeepTheLostLeaseThatItsParentHasClaimed) {
     waitpid(child, nullptr, 0);
 }
 
+TEST(Host, ARetryUnderTheKeyOfAnErrorUsesUpTheLostLease) {
+    Server server;
+    Wishes wishes = usual_wishes();
+    wishes.server_url = server.options.server_url;
+    wishes.lease_dir = server.folder.path;
+    server.options.hostname = wishes.hostname;
+    Notes notes{Settings(wishes)};
+    const std::string kind = hex(sha256("cad\nalice")).substr(0, 16) + "-1";
+    notes.lost().add(kind, "lease-20");
+    notes.lost().add(kind, "lease-2");
+    cloudlicenses::Request request;
+    request.user = "alice";
+    for (const char *key : {"job-1", "replaces:lease-20:0:first"}) {
+        request.idempotency_key = key;
+        EXPECT_TRUE(cloudlicenses::Client(server.options).checkout(request).held());
+    }
+    const auto left = notes.lost().claim(kind);
+    EXPECT_TRUE(left && left->lease_id == "lease-2" && !notes.lost().claim(kind));
+    EXPECT_FALSE(server.crashes.reaches(1, 0s));
+}
+
 TEST(Host, AChildMakesAClientOfItsOwn) {
     Server server;
     const auto lease = cloudlicenses::Client(server.options).checkout("alice");
