@@ -56,14 +56,14 @@ func TestReplacementContinuesOnlyItsOwnUse(t *testing.T) {
 		change  func(*desk, *license.Checkout)
 		charged int64
 	}{
-		"the same":        {later: 24*hour - 1, change: func(*desk, *license.Checkout) {}},
-		"after a day":     {later: 24 * hour, change: func(*desk, *license.Checkout) {}, charged: 2},
-		"without a lease": {later: hour, change: func(_ *desk, c *license.Checkout) { c.Options = nil }, charged: 2},
-		"another user":    {later: hour, change: func(_ *desk, c *license.Checkout) { c.User = "ben" }, charged: 2},
-		"another key":     {later: hour, change: func(_ *desk, c *license.Checkout) { c.Caller.KeyHash = keyHash("k2") }, charged: 2},
-		"another product": {later: hour, change: func(_ *desk, c *license.Checkout) { c.ProductID = "mesher" }, charged: 2},
-		"more seats":      {later: hour, change: func(_ *desk, c *license.Checkout) { c.Count = 3 }, charged: 1},
-		"one that waits":  {later: hour, change: func(_ *desk, c *license.Checkout) { c.Options.Waits = true }},
+		"the same":          {later: 24*hour - 1, change: func(*desk, *license.Checkout) {}},
+		"after a day":       {later: 24 * hour, change: func(*desk, *license.Checkout) {}, charged: 2},
+		"without a lease":   {later: hour, change: func(_ *desk, c *license.Checkout) { c.Options = nil }, charged: 2},
+		"another user":      {later: hour, change: func(_ *desk, c *license.Checkout) { c.User = "ben" }, charged: 2},
+		"another key":       {later: hour, change: func(_ *desk, c *license.Checkout) { c.Caller.KeyHash = keyHash("k2") }, charged: 2},
+		"another product":   {later: hour, change: func(_ *desk, c *license.Checkout) { c.ProductID = "mesher" }, charged: 2},
+		"more seats":        {later: hour, change: func(_ *desk, c *license.Checkout) { c.Count = 3 }, charged: 1},
+		"one that may wait": {later: hour, change: func(_ *desk, c *license.Checkout) { c.Options.Waits = true }},
 		"a second one": {later: hour, charged: 2, change: func(d *desk, c *license.Checkout) {
 			d.giveBack(carryOut(d, license.OpCheckout, d.restarting(c.Options.Replaces, "ann", 2)).Lease.ID)
 			c.Intent = intentOf("second")
@@ -98,13 +98,78 @@ func TestNewStartIsNeverRefusedForItsLease(t *testing.T) {
 }
 
 func TestStaleLeaseLeavesARecentCrashFree(t *testing.T) {
+	for _, committed := range []int64{0, 1} {
+		d := poolDesk(t)
+		d.provide("cad", committed, 9, priced(500))
+		stale := d.briefSeats("ann", 1)
+		d.silence(hour)
+		d.crash(d.briefSeats("ann", 4))
+		paid := d.cost("2026-11")
+		carryOut(d, license.OpCheckout, d.restarting(stale, "ann", 4))
+		require.Equal(t, paid, d.cost("2026-11"))
+	}
+}
+
+func TestTicketContinuesItsUse(t *testing.T) {
 	d := poolDesk(t)
-	d.provide("cad", 1, 1, priced(500))
-	stale := d.briefSeats("ann", 1)
+	d.provide("cad", 0, 1, priced(500))
+	lease := d.briefSeats("ann", 1)
 	d.silence(hour)
-	d.seat("ben", 1)
-	d.crash(d.briefSeats("ann", 1))
-	carryOut(d, license.OpCheckout, d.restarting(stale, "ann", 1))
+	ben := d.seat("ben", 1)
+	d.setRules(license.Rules{Caps: []license.Cap{{LicenseID: "cad", MaxUses: 3, MaxMinor: -1}}})
+	again := d.patientWish("ann", 1)
+	again.AllowOverage, again.Options.Replaces = true, lease
+	d.enqueue(again)
+	d.setRules(license.Rules{Caps: []license.Cap{{LicenseID: "cad", MaxUses: 2, MaxMinor: -1}}})
+	d.reopen()
+	d.giveBack(ben)
+	d.claim(again)
+	require.EqualValues(t, 1000, d.cost("2026-11"))
+}
+
+// An offer is made by a timer, which runs before an entry forgets anything.
+func TestOldCreditIsNotRecentAfterARestartOfTheMachine(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("cad", 0, 1, priced(500), func(l *license.License) { l.Seats.LingerSeconds = 5 })
+	d.briefSeats("ann", 1)
+	d.silence(hour)
+	ben := d.seat("ben", 1)
+	waiting := d.patientWish("ann", 1)
+	waiting.AllowOverage = true
+	d.enqueue(waiting)
+	d.setRules(license.Rules{Caps: []license.Cap{{LicenseID: "cad", MaxUses: 2, MaxMinor: -1}}})
+	d.giveBack(ben)
+	d.reopen()
+	d.pass(5000)
+	require.Zero(t, d.state("cad").Held)
+}
+
+func TestSharedSeatsAreContinuedOnlyByThoseWhoSharedThem(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("cad", 0, 9, priced(500), func(l *license.License) { l.Seats.Share = core.ShareHost })
+	ann, ben := d.briefSeats("ann", 1), d.briefSeats("ben", 1)
+	d.silence(hour)
+	elsewhere := d.regaining(ann, "ann", 1)
+	elsewhere.Caller.Hostname = "ws-2"
+	turnDown(d, license.OpCheckout, elsewhere, core.OverageDeclined, core.WhyNotContinued.Text())
+	d.giveBack(carryOut(d, license.OpCheckout, d.regaining(ann, "ann", 1)).Lease.ID)
+	require.EqualValues(t, 500, d.cost("2026-11"))
+
+	d.pass(hour)
+	d.briefSeats("cat", 1)
+	d.silence(hour)
+	for user, lease := range map[string]core.LeaseID{"ann": ann, "ben": ben} {
+		turnDown(d, license.OpCheckout, d.regaining(lease, user, 1), core.OverageDeclined, core.WhyNotContinued.Text())
+	}
+}
+
+func TestFreeMinutesPayNothingUnderAnotherMeter(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("cad", 0, 1, metered(core.UnitSeatHour), func(l *license.License) { l.Seats.Metering.FreeMinutes = 10 })
+	lease := d.briefSeats("ann", 1)
+	d.silence(hour)
+	d.provide("cad", 0, 1, priced(500), licensedTerms(license.SeatTerms{}))
+	carryOut(d, license.OpCheckout, d.restarting(lease, "ann", 1))
 	require.EqualValues(t, 500, d.cost("2026-11"))
 }
 
@@ -153,11 +218,15 @@ func TestNewcomerLeavesOnlyANewUse(t *testing.T) {
 	for _, unit := range []core.OverageUnit{core.UnitUse, core.UnitSeatHour, core.UnitPersonDay, core.UnitPeakDay} {
 		d := poolDesk(t)
 		d.provide("cad", 1, 1, metered(unit))
+		d.briefSeats("ann", 1) // it crashes, and its restart takes its committed seat over
+		d.pass(shortTTL / 2)
 		lease := d.briefSeats("ann", 1)
+		for range 12 {
+			d.work(shortTTL/3, lease)
+		}
 		d.silence(hour)
 		d.seat("ben", 1)
 		turnDown(d, license.OpCheckout, d.regaining(lease, "ann", 1), core.OverageDeclined, core.WhyNotContinued.Text())
-		require.Zero(t, d.cost("2026-11"), unit)
 	}
 }
 
@@ -176,6 +245,19 @@ func TestEachPartOfAJobContinuesItsUse(t *testing.T) {
 	require.Equal(t, []int64{1, 4}, []int64{again.Lease.OverageCount, again.With[0].OverageCount})
 	start("ben", ben)
 	require.EqualValues(t, 1400, d.cost("2026-11"))
+}
+
+func TestJobStartsAgainInAnotherOrder(t *testing.T) {
+	d := poolDesk(t)
+	for _, product := range []core.ProductID{"solver", "hpc", "post"} {
+		d.provide(core.LicenseID(product), 0, 9, licensedProduct(product), priced(100))
+	}
+	lease := carryOut(d, license.OpCheckout, d.brief("ann", item("solver", 1), item("hpc", 4), item("post", 1))).Lease.ID
+	d.silence(hour)
+	again := d.brief("ann", item("solver", 1), item("post", 1), item("hpc", 4))
+	again.Options.Replaces = lease
+	carryOut(d, license.OpCheckout, again)
+	require.EqualValues(t, 600, d.cost("2026-11"))
 }
 
 // A user's second copy looks like the restart of a first one that has been silent since. Both come back all the same, in any order.

@@ -89,7 +89,9 @@ func (e *Engine) newAttempt(r request, ticket *Hold) *attempt {
 	}
 	a.want = want{Requester: rules.NewRequester(k, c.User, e.person, c.Caller.Hostname, a.options.Project), count: c.Count, borrowMillis: a.options.BorrowMillis, ticket: ticket, preview: r.preview}
 	a.site, a.regains = isSite(c.Caller.Fingerprint), a.options.Regains
-	if len(r.replaced) > 0 {
+	if ticket != nil {
+		a.replaced = ticket.replaced()
+	} else if len(r.replaced) > 0 {
 		a.replaced = r.replaced[0]
 	}
 	mustWait := a.options.Waits && t.Settings.DenyWaiting

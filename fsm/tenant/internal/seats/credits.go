@@ -26,6 +26,7 @@ type credit struct {
 	ended    int64  // Unix ms
 	free     bool   // its lease was within its free minutes, under a meter of time
 	shareKey string // its lease's
+	issued   int64  // likewise, in Unix ms
 }
 
 // share names the leases that share seats of a pool.
@@ -49,7 +50,7 @@ func (rf *refunds) addCredit(l *Lease, seats int64) {
 		c.weighed = l.weighed()
 	}
 	if x := l.orPlain(); rf.Has(replacementContinues) {
-		c.free, c.shareKey = l.pool.Timed() && x.FreeUntilMillis != 0, x.ShareKey
+		c.free, c.shareKey, c.issued = l.pool.Timed() && x.FreeUntilMillis != 0, x.ShareKey, l.issued
 	}
 	trackCredit(c)
 	rf.credits.Push(c)
@@ -85,7 +86,7 @@ func (c *credit) record() *stored.Credit {
 	return &stored.Credit{
 		Sequence: c.sequence, License: c.holder.pool.Number(), Key: c.holder.key.Number,
 		User: c.holder.user, Hostname: c.hostname, Seats: c.seats, EndedMillis: c.ended, Lease: c.lease, Weighed: c.weighed,
-		Free: c.free, ShareKey: c.shareKey,
+		Free: c.free, ShareKey: c.shareKey, IssuedMillis: c.issued,
 	}
 }
 
@@ -94,24 +95,32 @@ func (c *credit) weight() *stored.Weighed {
 	return cmp.Or(c.weighed, &stored.Weighed{Product: string(c.holder.pool.Lead().ProductID), Units: 1})
 }
 
-// creditsFor returns the credits that a checkout of a product can take: those of the holder's pool, and those of other pools. If it
-// continues the lease that it replaces, they are only that lease's. replaced may be nil.
+// creditsFor returns the credits that a checkout of a product can take: those of the holder's pool, and those of other pools. Those of the
+// lease that it replaces come first. replaced may be nil.
 func (d Decider) creditsFor(h holder, hostname string, product core.ProductID, replaced *former) (here, elsewhere []*credit) {
-	t := h.pool.tenant
-	switch {
-	case replaced == nil || !replaced.continues:
-		here = t.credits[h]
-		if !d.Has(restartRefunds) {
-			here = slices.DeleteFunc(slices.Clone(here), func(c *credit) bool { return c.hostname != hostname })
+	var own []*credit
+	if replaced.isOf(h.pool, product) {
+		own = replaced.credits
+		if replaced.pool == h.pool {
+			here = own
+		} else if !h.pool.Timed() && !replaced.pool.Timed() {
+			elsewhere = own
 		}
-		return here, h.creditsElsewhere(product)
-	case !replaced.isOf(h.pool, product):
-	case replaced.pool == h.pool:
-		return replaced.credits, nil
-	case !h.pool.Timed() && !replaced.pool.Timed():
-		return nil, replaced.credits
+		if replaced.apart {
+			return here, elsewhere
+		}
 	}
-	return nil, nil
+	recent := h.pool.tenant.credits[h]
+	if !d.Has(restartRefunds) {
+		recent = slices.DeleteFunc(slices.Clone(recent), func(c *credit) bool { return c.hostname != hostname })
+	}
+	if len(own) == 0 {
+		return recent, h.creditsElsewhere(product)
+	}
+	others := func(all []*credit) []*credit {
+		return slices.DeleteFunc(slices.Clone(all), func(c *credit) bool { return slices.Contains(own, c) })
+	}
+	return slices.Concat(here, others(recent)), slices.Concat(elsewhere, others(h.creditsElsewhere(product)))
 }
 
 // creditsElsewhere returns a holder's recent credits for a product in other pools. Both pools must charge by use.
@@ -206,7 +215,7 @@ func (d Decider) paidOverage(h holder, product core.ProductID, replaced *former)
 		return 0
 	case p.Timed() && !p.Metering.Unit.ByPerson():
 		return 0
-	case replaced != nil && replaced.running && !replaced.continues: // the recent credits are those of its holder's other programs
+	case replaced != nil && replaced.running && !replaced.apart: // the recent credits are those of its holder's other programs
 		return 0
 	}
 	here, _ := d.creditsFor(h, "", product, replaced)

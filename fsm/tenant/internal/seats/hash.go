@@ -31,6 +31,9 @@ func (t *Tenant) HashLeases(h *txn.Hasher) {
 	for _, c := range t.sortedCredits() {
 		h.Add(c.record())
 	}
+	if len(t.creditOf) > 0 && t.has(replacementContinues) {
+		h.Number(uint64(len(t.credits))) // the holders of recent ones
+	}
 	t.hashOpenCharges(h)
 }
 

@@ -39,7 +39,7 @@ func PartsOf(c *license.Checkout) []*license.Checkout {
 // newJob returns the attempts of a job, which may have a ticket.
 func (e *Engine) newJob(r request, ticket *Hold) (job []*attempt) {
 	for i, part := range PartsOf(r.Checkout) {
-		a := e.newAttempt(request{part, r.tenant, r.key, r.preview, r.replaced[min(i, len(r.replaced)):]}, nil)
+		a := e.newAttempt(request{part, r.tenant, r.key, r.preview, r.replacedBy(i, e.Decider.Known(&r.tenant.Table, part.ProductID))}, nil)
 		a.part = stored.Membership{Part: uint8(i), Parts: uint8(len(r.Options.With) + 1)}
 		job = append(job, a)
 	}
@@ -58,6 +58,9 @@ func (e *Engine) newJob(r request, ticket *Hold) (job []*attempt) {
 		a.job, a.priority = job, priority
 		if ticket != nil {
 			a.ticket = r.tenant.seats.holds[ticket.number+uint64(i)]
+			if a.ticket != nil {
+				a.replaced = a.ticket.replaced()
+			}
 		}
 	}
 	return job
@@ -178,7 +181,7 @@ func (a *attempt) sharesEarlier(p *Pool) bool {
 
 // creditedBefore returns the uses that the earlier parts of a want's job continue in a pool, with credit that it could take too.
 func (w *want) creditedBefore(p *Pool) (credited int64) {
-	apart := w.replaced != nil && w.replaced.continues // each part has the credit of its lease
+	apart := w.replaced != nil && w.replaced.apart
 	for _, one := range w.earlier {
 		if one.pool == p && (!apart || one.shareKey != "") {
 			credited += one.credited

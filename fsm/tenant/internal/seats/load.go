@@ -125,7 +125,7 @@ func (t *Tenant) loadCredit(value []byte) error {
 	}
 	trackCredit(&credit{
 		sequence: r.Sequence, tenant: t, seats: r.Seats, ended: r.EndedMillis,
-		holder: holder{PoolOf(lic), k, r.User}, hostname: r.Hostname, lease: r.Lease, weighed: r.Weighed, free: r.Free, shareKey: r.ShareKey,
+		holder: holder{PoolOf(lic), k, r.User}, hostname: r.Hostname, lease: r.Lease, weighed: r.Weighed, free: r.Free, shareKey: r.ShareKey, issued: r.IssuedMillis,
 	})
 	return nil
 }
@@ -213,6 +213,9 @@ func (e *Engine) Loaded(tenants ...*Tenant) {
 	slices.SortStableFunc(all, byEnd)
 	e.refunds.credits.Merge(all, byEnd)
 	e.refunds.recent.Merge(all, byEnd)
+	if e.Has(replacementContinues) { // not all of them are recent, and timers run before the next entry forgets anything
+		e.refunds.forgetCredits()
+	}
 }
 
 // LoadPool loads a pool record and merges the pools of the product's licenses, which must still be empty.

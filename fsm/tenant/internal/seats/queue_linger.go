@@ -48,7 +48,7 @@ func (h *Hold) seatsIn(p *Pool) int64 { return p.SeatsOf(h.requester, h.Count) }
 func (h *Hold) pool(number uint32) *Pool { return PoolOf(h.tenant.License(number)) }
 
 func (h *Hold) want() *want {
-	return &want{Requester: h.requester, count: h.Count, overage: h.AllowOverage && !h.tenant.Settings.DenyWaiting, ticket: h}
+	return &want{Requester: h.requester, count: h.Count, overage: h.AllowOverage && !h.tenant.Settings.DenyWaiting, ticket: h, replaced: h.replaced()}
 }
 
 func (s *seatTables) sortedHolds() []*Hold {

@@ -282,7 +282,7 @@ func (d Decider) priced(p *Pool, w *want, own []*Hold, q quote) quote {
 		credit += c.seats * (w.seatsIn(p) / w.count) / c.weight().Units
 	}
 	q.credited = min(q.overage-q.paid, credit)
-	if w.regains && !d.regainable(p, w, &q) {
+	if w.regains && !w.regainable(p, &q) {
 		return q.refused(core.OverageDeclined, core.WhyNotContinued.Text())
 	}
 	if p.Timed() && !w.transfers && d.Has(replacementContinues) {

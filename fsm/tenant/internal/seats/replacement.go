@@ -14,14 +14,18 @@ import (
 
 // former is an expired lease that a checkout of the same key and user replaces.
 type former struct {
-	pool      *Pool
-	product   core.ProductID
-	running   bool      // its program is, and has not started again
-	continues bool      // it, or another lease of its job, has overage to continue
-	credits   []*credit // its own, and those of the leases that had its shared seats after it; as far as nothing has continued them
-	// unpaid is the overage that a running program may buy, because it would have paid for it anyway: seats that were within their free
-	// minutes or are metered by time, and those whose charges were taken back when it was mistaken for a crash and its restart.
+	id      uint64
+	pool    *Pool
+	product core.ProductID
+	credits []*credit // its own, and those of the leases that it left its shared seats to; as far as nothing has continued them
+	apart   bool      // its checkout takes no other credits, since those are for the holder's other programs, or the job's other parts
+
+	// The rest is only for a program that is running, and has not started again.
+	running bool
+	// unpaid is the overage that it may buy, because it would have paid for it anyway: seats that were within their free minutes
+	// or are metered by time, and those whose charges were taken back when two programs were mistaken for a crash and its restart.
 	unpaid     int64
+	metered    int64 // see stored.Extra
 	freeMillis int64 // what was left of its free minutes
 }
 
@@ -51,7 +55,7 @@ func (e *Engine) findReplaced(r *request) (refused bool, err error) {
 		e.refuseCheckout(*r, nil, core.LeaseReleased, core.LayerNone, core.WhyGivenBack.Text())
 		return true, nil
 	case was.Key == r.key.Number && was.User == r.User && e.Has(replacementContinues):
-		r.replaced, err = e.formers(r.tenant, running)
+		r.replaced, err = e.formers(*r, running)
 	}
 	return false, err
 }
@@ -64,8 +68,8 @@ func ranOut(was *stored.Lease, by core.Replacement) bool {
 }
 
 // formers returns the lease in the ledger's record, or all leases of its job, as far as they have expired.
-func (e *Engine) formers(t *Tenant, running bool) (all []*former, err error) {
-	was := &e.Ledger.record
+func (e *Engine) formers(r request, running bool) (all []*former, err error) {
+	t, was := r.tenant, &e.Ledger.record
 	job := was.Extra.InJob()
 	first := was.ID - uint64(job.Part)
 	for id := first; id < first+uint64(max(1, job.Parts)); id++ {
@@ -76,34 +80,36 @@ func (e *Engine) formers(t *Tenant, running bool) (all []*former, err error) {
 		if !found || was.End != core.EndExpired {
 			break
 		}
-		all = append(all, t.formerOf(was, running))
+		all = append(all, t.formerOf(was, running, r.Caller.Hostname))
 	}
 	continues := slices.ContainsFunc(all, func(f *former) bool { return len(f.credits) > 0 || f.unpaid > 0 })
 	for _, f := range all {
-		f.continues = continues
+		f.apart = continues && (running || len(all) > 1)
 	}
 	return all, err
 }
 
-func (t *Tenant) formerOf(was *stored.Lease, running bool) *former {
+func (t *Tenant) formerOf(was *stored.Lease, running bool, hostname string) *former {
 	lic, x := t.License(was.License), cmp.Or(was.Extra, &plainExtra)
-	f := &former{pool: PoolOf(lic), product: lic.ProductID, running: running}
-	own := t.creditOf[was.ID]
-	if own != nil {
-		f.credits = []*credit{own}
-	}
-	for _, c := range t.sharedCredits[share{f.pool, x.ShareKey}] {
-		if c != own && c.ended >= was.EndedMillis && x.Shared > 0 {
-			f.credits = append(f.credits, c)
-		}
-	}
+	f := &former{id: was.ID, pool: PoolOf(lic), product: lic.ProductID}
 	if x.Weighed != nil {
 		f.product = core.ProductID(x.Weighed.Product)
+	}
+	f.add(t.creditOf[was.ID])
+	if x.Shared > 0 && was.Hostname == hostname {
+		for _, c := range t.sharedCredits[share{f.pool, x.ShareKey}] {
+			if c.lease != was.ID && c.issued <= was.EndedMillis && was.EndedMillis <= c.ended {
+				f.add(c)
+			}
+		}
 	}
 	if !running {
 		return f
 	}
-	f.unpaid = x.Uncounted + x.Continued + was.TakenOver
+	f.running, f.unpaid, f.metered = true, x.Uncounted+x.Continued, x.Metered
+	if lastSign := was.ExpiresMillis - was.TTLMillis; lastSign < was.IssuedMillis+was.TTLMillis { // else it outlived the lease that it took over from
+		f.unpaid += was.TakenOver
+	}
 	if f.pool.Timed() {
 		f.unpaid = max(0, was.OverageSeats-seatsOf(f.credits))
 	}
@@ -115,35 +121,84 @@ func (t *Tenant) formerOf(was *stored.Lease, running bool) *former {
 	return f
 }
 
-// noteExpiry keeps what a replacement has to know of a lease that is about to expire. away are its restarts in other pools.
-func (rf *refunds) noteExpiry(l *Lease, away []restartElsewhere) {
-	p, seats := l.pool, rf.continuedSeats
-	for _, one := range away {
-		seats += one.count * l.units()
-	}
-	for _, one := range append(p.siblings(l.Product()), p) { // their leases may take its seats
-		if one.Timed() {
-			one.Expiring.Note(rf.Now, one.seats.InUse())
-			rf.ledger.storePool(one)
-		}
-	}
-	if seats > 0 && !p.Timed() {
-		l.extras()
-		rf.ledger.annotate(l, func(x *stored.Extra) { x.Continued = min(seats, l.ownSeats()) })
+// add adds a credit, which may be nil. One that no meter had counted yet is worth nothing if the pool now charges by use.
+func (f *former) add(c *credit) {
+	if c != nil && (!c.free || f.pool.Timed()) {
+		f.credits = append(f.credits, c)
 	}
 }
 
-// regainable reports whether all overage of a quote continues a use. Under a meter of time, seats change their type while leases
-// expire and come back one by one. So it is enough that no more are in use than before.
-func (d Decider) regainable(p *Pool, w *want, q *quote) bool {
-	unpaid := q.overage - q.paid - q.credited
-	switch f := w.replaced; {
-	case !f.isOf(p, q.product(p)) || !f.running:
-		return unpaid <= 0
-	case unpaid <= 0, unpaid <= f.unpaid && f.pool == p:
-		return true
+// replaced returns the lease whose use a ticket continues, or nil.
+func (h *Hold) replaced() *former {
+	c := h.tenant.creditOf[h.Replaces]
+	if c == nil {
+		return nil
 	}
-	return p.Timed() && p.seats.InUse()+q.commit+q.overage <= p.Expiring.Most(d.Now)
+	f := &former{id: c.lease, pool: c.holder.pool, product: core.ProductID(c.weight().Product), apart: h.inJob()}
+	f.add(c)
+	return f
+}
+
+// replacedBy returns the lease that a part of a job replaces, if any: the one in its place, or else another of its product.
+func (r request) replacedBy(part int, product core.ProductID) []*former {
+	if part > 0 && (part >= len(r.replaced) || r.replaced[part].product != product) {
+		part = slices.IndexFunc(r.replaced, func(f *former) bool { return f.product == product })
+	}
+	if part < 0 {
+		return nil
+	}
+	return r.replaced[part:]
+}
+
+// noteExpiry keeps what a replacement has to know of a lease that is about to expire. away are its restarts in other pools.
+func (rf *refunds) noteExpiry(l *Lease, away []restartElsewhere) {
+	var continued, metered int64
+	if !l.pool.Timed() {
+		continued = rf.continuedSeats
+		for _, one := range away {
+			continued += one.count * l.units()
+		}
+	}
+	pools := append(l.pool.siblings(l.Product()), l.pool)
+	if slices.ContainsFunc(pools, (*Pool).Timed) {
+		now := meteredOverage(pools)
+		for _, p := range pools { // the last one is its own
+			if p.Merged() {
+				metered = p.Expiring.Note(rf.Now/int64(cmp.Or(p.LongestTTL, l.ttl)), now)
+				rf.ledger.storePool(p)
+			}
+		}
+	}
+	if continued+metered > 0 {
+		l.extras()
+		rf.ledger.annotate(l, func(x *stored.Extra) { x.Continued, x.Metered = min(continued, l.ownSeats()), metered })
+	}
+}
+
+// meteredOverage returns the overage in use in those of some pools that have a meter of time.
+func meteredOverage(pools []*Pool) (seats int64) {
+	for _, p := range pools {
+		if p.Timed() {
+			seats += p.seats.Overage
+		}
+	}
+	return seats
+}
+
+// regainable reports whether all overage of a quote continues a use. Under a meter of time, seats change their type and their pool
+// while leases expire and come back one by one. So it is enough that there is no more overage than before.
+func (w *want) regainable(p *Pool, q *quote) bool {
+	unpaid, product := q.overage-q.paid-q.credited, q.product(p)
+	switch f := w.replaced; {
+	case unpaid <= 0:
+		return true
+	case !f.isOf(p, product):
+		return false
+	case unpaid <= f.unpaid && f.pool == p:
+		return true
+	default:
+		return p.Timed() && meteredOverage(append(p.siblings(product), p))+q.overage <= f.metered
+	}
 }
 
 // freeMillisOf returns for how long the overage of a quote is free. A use that goes on doesn't get its free minutes anew.

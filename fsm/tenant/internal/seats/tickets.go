@@ -124,6 +124,9 @@ func (qu *queue) renewTicket(a *attempt, licenses []uint32) {
 		h = qu.ledger.newHold(a.checkout.tenant, a.Requester)
 		h.Count, h.AllowOverage, h.Priority, h.Licenses, h.Job = a.count, a.checkout.AllowOverage, a.rank(a.pools[0]), licenses, a.part
 		h.Intent, h.BodyHash, a.ticket = a.checkout.Intent, a.checkout.BodyHash, h
+		if a.replaced != nil {
+			h.Replaces = a.replaced.id
+		}
 		qu.auditHold(actionJoin, h)
 	}
 	priority := h.Priority

@@ -83,7 +83,9 @@ type Extra struct {
 	Spelled string     `since:"3"` // its product as the checkout wrote it, if that is not the id
 	Job     Membership `since:"3"`
 
-	Continued int64 `since:"6"` // of an expired lease: the seats that later leases went on with, in place of paying for overage
+	// Only an expired lease has these.
+	Continued int64 `since:"6"` // the seats that later leases went on with, in place of paying for overage
+	Metered   int64 `since:"6"` // the overage under meters of time in its product's pools, before their leases began to expire
 }
 
 // Weighed is the product and weight with which a lease was granted.
@@ -144,16 +146,13 @@ type Pool struct {
 	Naming  Naming  `since:"4"`
 	Passing Passing `since:"4"`
 
-	Expiring DailyPeak `since:"6"` // under a meter of time: of the seats in use just before a lease of its products expired
+	Expiring RecentPeak `since:"6"` // of Extra.Metered, in periods of LongestTTL
 }
 
-// DailyPeak is the highest of some numbers on a day in UTC, and on the day before.
+// RecentPeak is the highest of some numbers in a period, and in the one before.
 //
-//msgp:tuple DailyPeak
-type DailyPeak struct {
-	Day          int64 // since 1970
-	Peak, Before int64
-}
+//msgp:tuple RecentPeak
+type RecentPeak struct{ Period, Peak, Before int64 }
 
 // Passing counts a pool's grants while one ticket is first in line. Only seats/format4.go uses it.
 //
@@ -281,6 +280,7 @@ type Hold struct {
 	Job          Membership   `since:"3"`
 	Progress     Progress     `since:"4"`
 	Person       string       `since:"4"` // see rules.Requester; empty: User
+	Replaces     uint64       `since:"6"` // the lease whose use a ticket continues; 0: none
 }
 
 // Progress is how far a part of a waiting job has got, see seats/queue_keep.go. Nothing is kept for the zero value.
@@ -336,17 +336,18 @@ type Named struct {
 //
 //msgp:vartuple Credit
 type Credit struct {
-	Sequence    uint64
-	License     uint32
-	Key         uint32
-	User        string
-	Hostname    string
-	Seats       int64
-	EndedMillis int64
-	Lease       uint64   `since:"2"` // that ended
-	Weighed     *Weighed `since:"4"` // as that lease had it
-	Free        bool     `since:"6"` // that lease was within its free minutes
-	ShareKey    string   `since:"6"` // of the leases that had shared its seats; empty: none could
+	Sequence     uint64
+	License      uint32
+	Key          uint32
+	User         string
+	Hostname     string
+	Seats        int64
+	EndedMillis  int64
+	Lease        uint64   `since:"2"` // that ended
+	Weighed      *Weighed `since:"4"` // as that lease had it
+	Free         bool     `since:"6"` // that lease was within its free minutes
+	ShareKey     string   `since:"6"` // of the leases that had shared its seats; empty: none could
+	IssuedMillis int64    `since:"6"` // of that lease
 }
 
 // OpenCharge is a charge that is refunded if an earlier lease of its holder turns out to have

@@ -541,8 +541,8 @@ func (z Claim) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Credit) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 11
-	o = append(o, 0x9b)
+	// array header, size 12
+	o = append(o, 0x9c)
 	o = msgp.AppendUint64(o, z.Sequence)
 	o = msgp.AppendUint32(o, z.License)
 	o = msgp.AppendUint32(o, z.Key)
@@ -562,6 +562,7 @@ func (z *Credit) MarshalMsg(b []byte) (o []byte, err error) {
 	}
 	o = msgp.AppendBool(o, z.Free)
 	o = msgp.AppendString(o, z.ShareKey)
+	o = msgp.AppendInt64(o, z.IssuedMillis)
 	return
 }
 
@@ -693,6 +694,14 @@ func (z *Credit) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.IssuedMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "IssuedMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -713,63 +722,15 @@ func (z *Credit) Msgsize() (s int) {
 	} else {
 		s += 1 + msgp.StringPrefixSize + len(z.Weighed.Product) + msgp.Int64Size + msgp.BoolSize
 	}
-	s += msgp.BoolSize + msgp.StringPrefixSize + len(z.ShareKey)
-	return
-}
-
-// MarshalMsg implements msgp.Marshaler
-func (z DailyPeak) MarshalMsg(b []byte) (o []byte, err error) {
-	o = msgp.Require(b, z.Msgsize())
-	// array header, size 3
-	o = append(o, 0x93)
-	o = msgp.AppendInt64(o, z.Day)
-	o = msgp.AppendInt64(o, z.Peak)
-	o = msgp.AppendInt64(o, z.Before)
-	return
-}
-
-// UnmarshalMsg implements msgp.Unmarshaler
-func (z *DailyPeak) UnmarshalMsg(bts []byte) (o []byte, err error) {
-	var zb0001 uint32
-	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err)
-		return
-	}
-	if zb0001 != 3 {
-		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
-		return
-	}
-	z.Day, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Day")
-		return
-	}
-	z.Peak, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Peak")
-		return
-	}
-	z.Before, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Before")
-		return
-	}
-	o = bts
-	return
-}
-
-// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z DailyPeak) Msgsize() (s int) {
-	s = 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	s += msgp.BoolSize + msgp.StringPrefixSize + len(z.ShareKey) + msgp.Int64Size
 	return
 }
 
 // MarshalMsg implements msgp.Marshaler
 func (z *Extra) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 32
-	o = append(o, 0xdc, 0x0, 0x20)
+	// array header, size 33
+	o = append(o, 0xdc, 0x0, 0x21)
 	o = msgp.AppendString(o, z.Project)
 	o = msgp.AppendBool(o, z.Borrowed)
 	o = msgp.AppendInt64(o, z.IdleMillis)
@@ -846,6 +807,7 @@ func (z *Extra) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendUint8(o, z.Job.Part)
 	o = msgp.AppendUint8(o, z.Job.Parts)
 	o = msgp.AppendInt64(o, z.Continued)
+	o = msgp.AppendInt64(o, z.Metered)
 	return
 }
 
@@ -1262,6 +1224,14 @@ func (z *Extra) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Metered, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Metered")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1292,15 +1262,15 @@ func (z *Extra) Msgsize() (s int) {
 	} else {
 		s += 1 + msgp.StringPrefixSize + len(z.Weighed.Product) + msgp.Int64Size + msgp.BoolSize
 	}
-	s += msgp.StringPrefixSize + len(z.Spelled) + 1 + msgp.Uint8Size + msgp.Uint8Size + msgp.Int64Size
+	s += msgp.StringPrefixSize + len(z.Spelled) + 1 + msgp.Uint8Size + msgp.Uint8Size + msgp.Int64Size + msgp.Int64Size
 	return
 }
 
 // MarshalMsg implements msgp.Marshaler
 func (z *Hold) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 28
-	o = append(o, 0xdc, 0x0, 0x1c)
+	// array header, size 29
+	o = append(o, 0xdc, 0x0, 0x1d)
 	o = msgp.AppendUint32(o, z.Key)
 	o = msgp.AppendString(o, z.User)
 	o = msgp.AppendString(o, z.Hostname)
@@ -1362,6 +1332,7 @@ func (z *Hold) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendBool(o, z.Progress.Lacks)
 	o = msgp.AppendUint32(o, z.Progress.Found)
 	o = msgp.AppendString(o, z.Person)
+	o = msgp.AppendUint64(o, z.Replaces)
 	return
 }
 
@@ -1733,6 +1704,14 @@ func (z *Hold) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Replaces, bts, err = msgp.ReadUint64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Replaces")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1759,7 +1738,7 @@ func (z *Hold) Msgsize() (s int) {
 	for za0006 := range z.Products {
 		s += msgp.StringPrefixSize + len(z.Products[za0006])
 	}
-	s += msgp.Int64Size + 1 + msgp.Uint8Size + msgp.Uint8Size + 1 + msgp.BoolSize + msgp.Uint32Size + msgp.StringPrefixSize + len(z.Person)
+	s += msgp.Int64Size + 1 + msgp.Uint8Size + msgp.Uint8Size + 1 + msgp.BoolSize + msgp.Uint32Size + msgp.StringPrefixSize + len(z.Person) + msgp.Uint64Size
 	return
 }
 
@@ -2436,7 +2415,7 @@ func (z *Pool) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendUint64(o, z.Passing.LastLease)
 	// array header, size 3
 	o = append(o, 0x93)
-	o = msgp.AppendInt64(o, z.Expiring.Day)
+	o = msgp.AppendInt64(o, z.Expiring.Period)
 	o = msgp.AppendInt64(o, z.Expiring.Peak)
 	o = msgp.AppendInt64(o, z.Expiring.Before)
 	return
@@ -2649,9 +2628,9 @@ func (z *Pool) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.ArrayError{Wanted: 3, Got: zb0005}
 			return
 		}
-		z.Expiring.Day, bts, err = msgp.ReadInt64Bytes(bts)
+		z.Expiring.Period, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Expiring", "Day")
+			err = msgp.WrapError(err, "Expiring", "Period")
 			return
 		}
 		z.Expiring.Peak, bts, err = msgp.ReadInt64Bytes(bts)
@@ -2891,6 +2870,54 @@ func (z *Reading) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Reading) Msgsize() (s int) {
 	s = 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z RecentPeak) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendInt64(o, z.Period)
+	o = msgp.AppendInt64(o, z.Peak)
+	o = msgp.AppendInt64(o, z.Before)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *RecentPeak) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	z.Period, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Period")
+		return
+	}
+	z.Peak, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Peak")
+		return
+	}
+	z.Before, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Before")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z RecentPeak) Msgsize() (s int) {
+	s = 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
 	return
 }
 
