@@ -186,14 +186,18 @@ func (l *lastLeaders) lasts(leaders map[GroupID]string) time.Duration {
 }
 
 // spreadLeaders hands a group over to a node that leads at least two fewer than this one. While a node is starved, that
-// waits: the handover would stop the group for seconds, and may fail.
+// waits longer: the handover would stop the group for seconds, and may fail. But leading too many may be what starves it.
 func (n *Node) spreadLeaders() {
 	leaders, leads := map[GroupID]string{}, map[string]int{}
 	for id := range n.Placement() {
 		leaders[id] = n.LeaderOf(id)
 		leads[leaders[id]]++
 	}
-	if n.lastLeaders.lasts(leaders) < n.cfg.Tuning.LeaderRest || leads[""] > 0 || n.starved.timeout() > 0 {
+	rest := n.cfg.Tuning.LeaderRest
+	if n.starved.timeout() > 0 {
+		rest *= starvedRests
+	}
+	if n.lastLeaders.lasts(leaders) < rest || leads[""] > 0 {
 		return
 	}
 	for _, g := range n.localGroups() {

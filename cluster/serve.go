@@ -40,10 +40,12 @@ func (n *Node) serveForward(conn net.Conn, began time.Time) {
 		onWay := transitTime(time.Since(began), binary.BigEndian.Uint32(head[17:21]))
 		clocks.note(onWay)
 		if id == 0 {
-			if m == methodAnnounce {
+			switch m {
+			case methodAnnounce:
 				n.heard(payload, max(0, onWay))
-			} else if m == methodStarved {
+			case methodStarved:
 				n.starved.hear(payload)
+			default:
 			}
 			continue
 		}

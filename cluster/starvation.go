@@ -19,6 +19,8 @@ const (
 	starvedDelay  = 50 * time.Millisecond
 	starvedOften  = 4
 	starvedMemory = 20 * time.Second
+	// starvedRests stretches Tuning.LeaderRest.
+	starvedRests = 10
 	// Timeouts are then starvedFactor times that wait, up to starvedTimeout: a call and its answer pass several goroutines.
 	starvedFactor  = 10
 	starvedTimeout = 2 * time.Second

@@ -61,7 +61,7 @@ func TestWhenANodeIsStarved(t *testing.T) {
 			require.Nil(t, beat(), "%s: it has just said so", name)
 			time.Sleep(starvedMemory)
 			require.Equal(t, c.timeout > 0, beat() != nil, name)
-			time.Sleep(1)
+			time.Sleep(time.Nanosecond)
 			require.Nil(t, beat(), name)
 			require.Zero(t, own.timeout(), name)
 		})
@@ -95,7 +95,7 @@ func TestFollowersWaitForAStarvedLeader(t *testing.T) {
 	})
 }
 
-func TestLeadersAreNotSpreadWhileANodeIsStarved(t *testing.T) {
+func TestLeadersAreSpreadLaterWhileANodeIsStarved(t *testing.T) {
 	simulate(t, func(t *testing.T, s *sim) {
 		s.change = func(c *Config) { c.Groups, c.Tuning.LeaderRest = 3, 5*time.Second }
 		nodes := s.form(3)
@@ -110,7 +110,11 @@ func TestLeadersAreNotSpreadWhileANodeIsStarved(t *testing.T) {
 		drain(false)
 		s.pass(starvedMemory)
 		require.True(t, leadsAll())
-		s.until("it hands one over", func() bool { return !leadsAll() })
+		for range 4 {
+			s.starve(nodes[1], 300*ms)
+			s.pass(starvedMemory / 2)
+		}
+		require.False(t, leadsAll())
 	})
 }
 
