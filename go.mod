@@ -16,7 +16,7 @@ require (
 	github.com/aclements/go-moremath v0.0.0-20210112150236-f10218a38794
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/caddyserver/certmagic v0.25.6
-	github.com/cloudlicenses/cloudlicenses/clients/go v0.0.0-20270109190747-8d68b98375f6
+	github.com/cloudlicenses/cloudlicenses/clients/go v0.0.0-20270110002325-b6530453be5b
 	github.com/cockroachdb/datadriven v1.0.3
 	github.com/cockroachdb/pebble/v2 v2.1.7
 	github.com/coreos/go-oidc/v3 v3.22.0

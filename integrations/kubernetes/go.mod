@@ -4,7 +4,7 @@ go 1.27.0
 
 require (
 	github.com/cloudlicenses/cloudlicenses v0.0.0-20261127134009-2dec8a81790c
-	github.com/cloudlicenses/cloudlicenses/clients/go v0.0.0-20270109190747-8d68b98375f6
+	github.com/cloudlicenses/cloudlicenses/clients/go v0.0.0-20270110002325-b6530453be5b
 	github.com/go-logr/logr v1.4.4
 	github.com/stretchr/testify v1.12.1
 	golang.org/x/text v0.45.0
