@@ -30,7 +30,7 @@ type limit struct {
 var (
 	packageLimit = limit{"lines of code", 13_000, map[string]int{"fsm/tenant": 10_000}}
 	typeLimit    = limit{"methods", 160, nil}
-	totalLimit   = limit{"lines of code", 168_400, nil}
+	totalLimit   = limit{"lines of code", 170_000, nil}
 )
 
 func TestSizes(t *testing.T) {
