@@ -110,6 +110,29 @@ func TestStaleLeaseLeavesARecentCrashFree(t *testing.T) {
 	}
 }
 
+func TestNewStartWhoseReplyIsLostDoesNotBlockTheNext(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("cad", 1, 1, priced(500))
+	leases := map[string]core.LeaseID{"ben": d.briefSeats("ben", 1)}
+	leases["ann"] = d.briefSeats("ann", 1)
+	d.silence(hour)
+	var last core.LeaseID
+	for range 3 {
+		for overage, user := range []string{"ben", "ann"} {
+			lease := carryOut(d, license.OpCheckout, d.restarting(leases[user], user, 1)).Lease
+			require.EqualValues(t, overage, lease.OverageCount)
+			last = lease.ID
+		}
+		turnDown(d, license.OpCheckout, d.restarting(leases["ann"], "ann", 1), core.OverageMaxExceeded, "")
+		d.pass(shortTTL / 2)
+		d.reopen()
+	}
+	require.EqualValues(t, 500, d.cost("2026-11"))
+
+	require.Equal(t, core.OK, d.beat(last).Code) // this one has arrived
+	turnDown(d, license.OpCheckout, d.restarting(leases["ann"], "ann", 1), core.OverageMaxExceeded, "")
+}
+
 func TestTicketContinuesItsUse(t *testing.T) {
 	d := poolDesk(t)
 	d.provide("cad", 0, 1, priced(500))

@@ -36,13 +36,13 @@ var budgets = map[string]cost{
 	"packed/heartbeat": {0, 0, 68, 100, 0},
 	"packed/return":    {0, 0, 68, 192, 0},
 
-	"company/checkout":  {3, 33, 138, 256, 61},
-	"company/heartbeat": {1, 2, 67, 153, 19},
-	"company/return":    {1, 5, 67, 246, 55},
+	"company/checkout":  {3, 33, 138, 257, 61},
+	"company/heartbeat": {1, 2, 67, 154, 19},
+	"company/return":    {1, 5, 67, 247, 55},
 
-	"company/signed/checkout":  {2, 30, 146, 260, 67},
-	"company/signed/heartbeat": {0, 0, 68, 162, 19},
-	"company/signed/return":    {0, 3, 68, 254, 61},
+	"company/signed/checkout":  {2, 30, 146, 261, 67},
+	"company/signed/heartbeat": {0, 0, 68, 163, 19},
+	"company/signed/return":    {0, 3, 68, 255, 61},
 }
 
 // form is how requests are made, and of which tenant.

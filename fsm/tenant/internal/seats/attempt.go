@@ -321,6 +321,9 @@ func (e *Engine) seat(p *Pool, a *attempt, q *quote) {
 	if p.Merged() {
 		x.Spelled, x.Job = a.spelling(q.product(p)), a.part
 	}
+	if a.options.ReplacedTTLMillis == 0 && e.Has(replacementContinues) {
+		x.Restarted = uint64(a.options.Replaces)
+	}
 	x.Waited = p.Merged() && a.options.Waits && q.overage > 0
 	if p.Timed() {
 		x.Declines = !a.overage

@@ -89,13 +89,7 @@ func (e *Engine) Return(t *Tenant, r *license.Return) (*license.LeaseResult, err
 		e.refuseLease(t, audit.ActionReturn, l.key, &r.Caller, r.LeaseID, l.license, l.extra, core.LeaseBorrowed, core.LayerNone)
 		return &e.result, nil
 	}
-	others, _ := t.others(l.id, l.extra.InJob())
-	for _, other := range others {
-		if err := e.Leases.giveBackLease(other, r); err != nil {
-			return nil, err
-		}
-	}
-	if err := e.Leases.giveBackLease(l, r); err != nil {
+	if err := e.Leases.giveBackJob(l, r); err != nil {
 		return nil, err
 	}
 	if e.Leads || r.Crashed {

@@ -52,6 +52,17 @@ func (ls *Leases) retypeAs(l *Lease, allocations []stored.Allocation) {
 	ls.reallocate(l, allocations)
 }
 
+// giveBackJob ends a lease for its holder, after the other leases of its job.
+func (ls *Leases) giveBackJob(l *Lease, r *license.Return) error {
+	others, _ := l.pool.tenant.others(l.id, l.extra.InJob())
+	for _, other := range others {
+		if err := ls.giveBackLease(other, r); err != nil {
+			return err
+		}
+	}
+	return ls.giveBackLease(l, r)
+}
+
 func (ls *Leases) giveBackLease(l *Lease, r *license.Return) error {
 	if r.Crashed {
 		return ls.expire(l, &r.Caller)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/fsm/tenant/internal/stored"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -47,6 +48,11 @@ func (e *Engine) findReplaced(r *request) (refused bool, err error) {
 		e.refuseCheckout(*r, nil, core.InvalidField, core.LayerNone, core.WhyReplacementWaits.In("wait_seconds"))
 		return true, nil
 	}
+	if !running {
+		if by.Lease, err = e.endUnanswered(*r, by.Lease); err != nil {
+			return false, err
+		}
+	}
 	found, err := e.Ledger.findEnded(r.tenant, uint64(by.Lease))
 	switch was := &e.Ledger.record; {
 	case !found:
@@ -58,6 +64,21 @@ func (e *Engine) findReplaced(r *request) (refused bool, err error) {
 		r.replaced, err = e.formers(*r, running)
 	}
 	return false, err
+}
+
+// answerWithin is the time in ms after which a program has had its grant, and has ceased to name its former lease, if the reply has arrived.
+const answerWithin = 10_000
+
+// endUnanswered returns the lease that a new start replaces. That is the one that it names, unless an earlier start has named it too and got
+// a lease that has been silent since. That reply was lost, so that lease ends as crashed, and is replaced instead.
+func (e *Engine) endUnanswered(r request, named core.LeaseID) (core.LeaseID, error) {
+	for n, l := 0, r.tenant.held[r.User]; l != nil && l.id > uint64(named) && n < fewRemembered; n, l = n+1, l.older {
+		silent := l.lastSign() == l.issued && l.issued+answerWithin <= e.Now && !l.Borrowed()
+		if l.orPlain().Restarted == uint64(named) && silent && l.key == r.key && l.hostname == r.Caller.Hostname {
+			return core.LeaseID(l.id), e.Leases.giveBackJob(l, &license.Return{Caller: r.Caller, Crashed: true})
+		}
+	}
+	return named, nil
 }
 
 // ranOut reports whether a lease has ended only because its TTL passed. A TTL below the one that its program asked for means that

@@ -83,6 +83,8 @@ type Extra struct {
 	Spelled string     `since:"3"` // its product as the checkout wrote it, if that is not the id
 	Job     Membership `since:"3"`
 
+	Restarted uint64 `since:"6"` // the lease that its checkout named as a new start; 0: none
+
 	// Only an expired lease has these.
 	Continued int64 `since:"6"` // the seats that later leases went on with, in place of paying for overage
 	Metered   int64 `since:"6"` // the overage under meters of time in its product's pools, before their leases began to expire

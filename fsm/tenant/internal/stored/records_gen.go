@@ -729,8 +729,8 @@ func (z *Credit) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Extra) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 33
-	o = append(o, 0xdc, 0x0, 0x21)
+	// array header, size 34
+	o = append(o, 0xdc, 0x0, 0x22)
 	o = msgp.AppendString(o, z.Project)
 	o = msgp.AppendBool(o, z.Borrowed)
 	o = msgp.AppendInt64(o, z.IdleMillis)
@@ -806,6 +806,7 @@ func (z *Extra) MarshalMsg(b []byte) (o []byte, err error) {
 	o = append(o, 0x92)
 	o = msgp.AppendUint8(o, z.Job.Part)
 	o = msgp.AppendUint8(o, z.Job.Parts)
+	o = msgp.AppendUint64(o, z.Restarted)
 	o = msgp.AppendInt64(o, z.Continued)
 	o = msgp.AppendInt64(o, z.Metered)
 	return
@@ -1216,6 +1217,14 @@ func (z *Extra) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Restarted, bts, err = msgp.ReadUint64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Restarted")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		z.Continued, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
 			err = msgp.WrapError(err, "Continued")
@@ -1262,7 +1271,7 @@ func (z *Extra) Msgsize() (s int) {
 	} else {
 		s += 1 + msgp.StringPrefixSize + len(z.Weighed.Product) + msgp.Int64Size + msgp.BoolSize
 	}
-	s += msgp.StringPrefixSize + len(z.Spelled) + 1 + msgp.Uint8Size + msgp.Uint8Size + msgp.Int64Size + msgp.Int64Size
+	s += msgp.StringPrefixSize + len(z.Spelled) + 1 + msgp.Uint8Size + msgp.Uint8Size + msgp.Uint64Size + msgp.Int64Size + msgp.Int64Size
 	return
 }
 
