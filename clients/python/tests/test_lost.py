@@ -2,7 +2,6 @@
 
 import asyncio
 import os
-import sys
 import time
 
 import pytest
@@ -135,7 +134,6 @@ def test_a_file_that_could_not_be_deleted_is_not_continued_twice(tmp_path, monke
     assert os.listdir(tmp_path) == []
 
 
-@pytest.mark.skipif(sys.platform == "win32", reason="there is no fork")
 @pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")
 def test_a_forked_child_does_not_keep_a_claim(tmp_path):
     LostFiles(str(tmp_path), "p-").add("lease-1", ONE)
