@@ -59,7 +59,7 @@ a start that fails in the outage leaves the lease to be continued:
     - {app: first, kill: true}
     - *down
     - {app: failing, open: {timeout_ms: 1000}}
-    - {app: failing, checkout: {user: alice}, error: {kind: unfinished}}
+    - {app: failing, checkout: {user: alice}, error: {message: …}} # an agent may know that nothing was done
     - heal: true
     - forget: true
     - {app: next, open: {}}
