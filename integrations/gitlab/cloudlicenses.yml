@@ -21,7 +21,7 @@
           -- sh -c 'echo "$CLOUDLICENSES_LEASE_ID" >"$0" && exec sleep 2147483647' "$seat_folder/lease" &
         while [ -e "$seat_folder/held" ] && kill -0 "$seat_shell" && kill -0 $!; do sleep 1; done 2>/dev/null
         kill $! 2>/dev/null
-        wait $!
+        wait $! 2>/dev/null # or dash prints "Terminated"
         seat_code=$?
         [ ! -d "$seat_folder" ] || echo $seat_code >"$seat_folder/ended"
       }
