@@ -77,6 +77,7 @@ func TestCIRunsWhatHasChanged(t *testing.T) {
 		"a deleted file":   {"rm clients/cpp/README.md", "clients/cpp clients/dotnet"},
 		"a scenario":       {"echo >>clients/conformance/seats.yaml", "conformance/python windows/python"},
 		"the Go client":    {"echo >>clients/go/options.go", "windows/workstation integrations/kubernetes"},
+		"the command run":  {"touch internal/cli/workstation/new.go", "windows/workstation integrations/kubernetes"},
 		"a runbook":        {"touch docs/runbooks/new.md", "deploy/monitoring"},
 		"a tutorial":       {"echo >>docs/administrators/get-started.md", "browser"},
 		"a shared helper":  {"echo >>integrations/salesforce/test/cluster.mjs", "integrations/sap lint/integrations/sap"},
