@@ -283,22 +283,93 @@ func TestJobStartsAgainInAnotherOrder(t *testing.T) {
 	require.EqualValues(t, 600, d.cost("2026-11"))
 }
 
-// A user's second copy looks like the restart of a first one that has been silent since. Both come back all the same, in any order.
+// A user's second copy looks like the restart of a first one that has been silent since. All come back, in any order, and pay what was due.
 func TestTwoCopiesOfAUserAreNoCrash(t *testing.T) {
-	for _, committed := range []int64{0, 1} {
-		for _, order := range [][]int{{0, 1}, {1, 0}} {
-			d := poolDesk(t)
-			d.provide("cad", committed, 2, priced(500))
-			leases := []core.LeaseID{d.briefSeats("ann", 1)}
-			d.pass(1000)
-			leases = append(leases, d.briefSeats("ann", 1))
-			due := d.cost("2026-11")
-			d.silence(shortTTL)
-			require.Equal(t, due-500, d.cost("2026-11"))
-			for _, i := range order {
-				carryOut(d, license.OpCheckout, d.regaining(leases[i], "ann", 1))
+	for _, users := range [][]string{{"ben", "ann", "ann"}, {"ann", "ann", "ben"}} {
+		for committed := range int64(3) {
+			for _, order := range [][]int{{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}} {
+				d := poolDesk(t)
+				d.provide("cad", committed, 3, priced(500))
+				leases := d.oneAfterAnother(users...)
+				due := d.cost("2026-11")
+				d.silence(hour)
+				require.Equal(t, due-500, d.cost("2026-11"))
+				for _, i := range order {
+					carryOut(d, license.OpCheckout, d.regaining(leases[i], users[i], 1))
+					d.reopen()
+				}
+				require.Equal(t, due, d.cost("2026-11"), "%v with %d committed, in the order %v", users, committed, order)
 			}
-			require.Equal(t, due, d.cost("2026-11"), "%d committed, in the order %v", committed, order)
+		}
+	}
+}
+
+func (d *desk) oneAfterAnother(users ...string) (leases []core.LeaseID) {
+	for _, user := range users {
+		d.pass(1000)
+		leases = append(leases, d.briefSeats(user, 1))
+	}
+	return leases
+}
+
+// Ann's second copy is the only overage, and its charge is taken back in the outage.
+func TestUnpaidSeatIsBoughtOnlyIfItIsNeeded(t *testing.T) {
+	users := []string{"ben", "cat", "ann", "ann"}
+	for name, c := range map[string]struct {
+		back      []int
+		meanwhile func(*desk)
+		refused   []int
+		cost      int64
+	}{
+		"her first copy had crashed": {back: []int{3, 0, 1}, meanwhile: func(*desk) {}},
+		"ben has gone home":          {back: []int{2, 3, 1}, meanwhile: func(*desk) {}},
+		"only after ten minutes":     {back: []int{2, 3, 1}, meanwhile: func(d *desk) { d.pass(600_000) }, refused: []int{0}},
+		"once": {back: []int{2, 3}, refused: []int{1}, cost: 500, meanwhile: func(d *desk) {
+			d.seat("dan", 1)
+			carryOut(d, license.OpCheckout, d.regaining(1, "ben", 1))
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := poolDesk(t)
+			d.provide("cad", 3, 3, priced(500))
+			leases := d.oneAfterAnother(users...)
+			d.silence(hour)
+			for _, i := range c.back {
+				again := d.regaining(leases[i], users[i], 1)
+				again.TTLMillis = hour
+				require.Zero(t, d.overageOf(again))
+			}
+			c.meanwhile(d)
+			for _, i := range c.refused {
+				turnDown(d, license.OpCheckout, d.regaining(leases[i], users[i], 1), core.OverageDeclined, core.WhyNotContinued.Text())
+			}
+			require.Equal(t, c.cost, d.cost("2026-11"))
+		})
+	}
+}
+
+func TestRenewalDuringAnOutageCostsNoSeat(t *testing.T) {
+	tokens := func(l *license.License) {
+		licensedProduct("tokens")(l)
+		weighing(license.Weight{ProductID: "cad", Units: 3})(l)
+		l.Total, l.CommitQty, l.MaxOverage = 9, 3, 6
+	}
+	for name, c := range map[string]struct {
+		renewal func(*license.License)
+		byUse   bool
+	}{"as tokens": {tokens, true}, "by the hour": {metered(core.UnitSeatHour), false}} {
+		for _, order := range [][]int{{0, 1}, {1, 0}} {
+			d, users := poolDesk(t), []string{"ben", "ann"}
+			d.provide("cad", 1, 2, priced(500), until(d.now+hour/2))
+			d.provide("next", 1, 2, priced(500), from(d.now+hour/2), c.renewal)
+			leases := d.oneAfterAnother(users...)
+			d.silence(hour)
+			for _, i := range order {
+				carryOut(d, license.OpCheckout, d.regaining(leases[i], users[i], 1))
+			}
+			if c.byUse {
+				require.EqualValues(t, 500, d.cost("2026-11"), name)
+			}
 		}
 	}
 }

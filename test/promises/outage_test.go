@@ -98,6 +98,8 @@ func outageOf(seed uint64) outage {
 		}
 		if sometimes(a, "leavers", 4, true) {
 			k.ends = o.from - 10*minute
+		} else if sometimes(a, "latecomers", 2, true) { // beside its user's other programs, it looks like a restart
+			k.begins = o.from - 1 - a.Int64N(ttl/3)
 		}
 		o.workers = append(o.workers, k)
 	}
@@ -201,6 +203,6 @@ func TestOutagesCostNothing(t *testing.T) {
 
 // TestFormat5ChargesForOutages shows that the twin finds what was wrong with format 5.
 func TestFormat5ChargesForOutages(t *testing.T) {
-	require.Contains(t, outageOf(0).breach(5), "an outage adds a use")
+	require.Contains(t, outageOf(7).breach(5), "an outage adds a use")
 	require.Contains(t, outageOf(20).breach(5), "a program loses its seat")
 }

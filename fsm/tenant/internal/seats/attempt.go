@@ -335,7 +335,8 @@ func (e *Engine) seat(p *Pool, a *attempt, q *quote) {
 	e.Ledger.nameFor(l)
 	p.notePassing(l)
 	e.refunds.granted(l, max(q.credited, q.resumed), a.replaced)
-	e.meters.beginUse(l, q.overage-q.paid-q.credited, a.freeMillisOf(p, q))
+	e.Ledger.passUnpaid(p, &a.want, q)
+	e.meters.beginUse(l, q.bought(), a.freeMillisOf(p, q))
 	e.refunds.changed(l, leaseChange{kind: metered})
 	e.result = license.LeaseResult{Lease: e.Decider.Public(l)}
 	e.result.Lease.ExpiresMillis = l.expires

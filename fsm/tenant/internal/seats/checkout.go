@@ -69,7 +69,7 @@ func (d Decider) seats(t *Tenant, k *keys.Key, lic *supply.License, c *license.C
 	h, taken := holder{p, k, c.User}, p.taken()
 	commit, overage, code = taken.Grant(p.Limit(), c.Count, allow)
 	if code == core.OK && allow && len(t.credits) > 0 {
-		commit, overage = overageFirst(taken, p.Limit(), commit, overage, d.paidOverage(h, lic.ProductID, nil))
+		commit, overage = overageFirst(taken, p.Limit(), commit, overage, d.paidOverage(h, lic.ProductID, 1, nil))
 	}
 	if code != core.OK || overage == 0 {
 		return commit, overage, 0, code

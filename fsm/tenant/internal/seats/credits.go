@@ -207,8 +207,8 @@ func (rf *refunds) forgetCredits() {
 // After an outage, programs come back in any order. If those that have paid for overage took the committed seats, the former holders
 // of those would be charged. So they get overage again, if it is free and allowed. Meters of peaks and hours count the same whoever has which seat.
 
-// paidOverage returns how many overage seats of a pool a checkout of a product takes before committed ones.
-func (d Decider) paidOverage(h holder, product core.ProductID, replaced *former) (seats int64) {
+// paidOverage returns how many overage seats of a pool a checkout of a product takes before committed ones. units is its weight there.
+func (d Decider) paidOverage(h holder, product core.ProductID, units int64, replaced *former) (seats int64) {
 	p := h.pool
 	switch {
 	case len(p.tenant.creditOf) == 0 || !d.Has(overageAgain):
@@ -218,7 +218,12 @@ func (d Decider) paidOverage(h holder, product core.ProductID, replaced *former)
 	case replaced != nil && replaced.running && !replaced.apart: // the recent credits are those of its holder's other programs
 		return 0
 	}
-	here, _ := d.creditsFor(h, "", product, replaced)
+	here, elsewhere := d.creditsFor(h, "", product, replaced)
+	for _, c := range elsewhere {
+		if from := c.holder.pool; len(from.InForce()) == 0 || from.UnitsOf(product) == 0 { // a renewal has moved the product
+			seats += c.seats * units / c.weight().Units
+		}
+	}
 	for _, c := range here {
 		if c.weight().Product == string(product) || c.shareKey != "" { // the products of a suite share its seats
 			seats += c.seats

@@ -4,7 +4,7 @@
 // A checkout is checked, quoted, granted and charged, in that order (Engine.admit). A preview stops after the quote.
 // A change marks its pool dirty, and each command ends by settling the dirty pools (Pools.settle).
 //
-//	Engine   admits a request and answers it: admission.go, retries.go, replacement.go, checkout.go, attempt.go, job.go, heartbeat.go
+//	Engine   admits a request and answers it: admission.go, retries.go, replacement.go, regain.go, checkout.go, attempt.go, job.go, heartbeat.go
 //	Decider  says what a request would get, and takes nothing: quote.go, caps.go; for reports, view*.go
 //	Ledger   is the only writer of leases, holds and their counts, also in a trial that is rolled back: ledger*.go
 //	Leases   extends, reallocates and ends a lease, and tells meters and refunds: leases.go

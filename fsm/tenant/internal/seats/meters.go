@@ -97,7 +97,7 @@ func (p *Pool) chargeableSeats(at int64) (seats int64) {
 func (p *Pool) usesFor(a *rules.Requester, q *quote, at int64) int64 {
 	unit := p.Metering.Unit
 	if unit == core.UnitUse || q.overage == 0 {
-		return q.overage - q.paid - q.credited
+		return q.bought()
 	}
 	person := p.personOf(a, q.shareKey)
 	mt, seats := p.index.meters[person], q.overage

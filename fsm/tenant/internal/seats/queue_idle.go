@@ -34,7 +34,7 @@ func (p *Pool) shortfall(q *quote) int64 {
 	case !p.Merged():
 		return 0
 	}
-	return q.overage - q.paid - q.credited
+	return q.bought()
 }
 
 // reclaim releases idle leases if that serves a want, or serves it with less overage: the longest idle first, and no more

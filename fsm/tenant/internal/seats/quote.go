@@ -256,7 +256,7 @@ func (d Decider) paidOverageOf(p *Pool, w *want) int64 {
 	if len(p.tenant.creditOf) == 0 || !w.overage || p.tenant.Settings.DenyOverage || w.ticket != nil || w.transfers {
 		return 0
 	}
-	return d.paidOverage(holder{p, w.Key, w.Sent}, p.ProductFor(w.Requester), w.replaced) - w.creditedBefore(p)
+	return d.paidOverage(holder{p, w.Key, w.Sent}, p.ProductFor(w.Requester), w.seatsIn(p)/w.count, w.replaced) - w.creditedBefore(p)
 }
 
 // allocated completes a quote that has its numbers of seats.
@@ -282,7 +282,7 @@ func (d Decider) priced(p *Pool, w *want, own []*Hold, q quote) quote {
 		credit += c.seats * (w.seatsIn(p) / w.count) / c.weight().Units
 	}
 	q.credited = min(q.overage-q.paid, credit)
-	if w.regains && !w.regainable(p, &q) {
+	if w.regains && !w.regainable(p, &q, d.Now) {
 		return q.refused(core.OverageDeclined, core.WhyNotContinued.Text())
 	}
 	if p.Timed() && !w.transfers && d.Has(replacementContinues) {

@@ -92,7 +92,11 @@ func (rf *refunds) ended(l *Lease) {
 }
 
 func (rf *refunds) died(l *Lease, reason core.EndReason) error {
-	was := l.asMetered()
+	was, replaceable := l.asMetered(), reason == core.EndExpired && rf.Has(replacementContinues)
+	var prior int64
+	if replaceable {
+		prior = rf.priorOverage(l)
+	}
 	rf.continued, rf.continuedSeats = false, 0
 	restarts := rf.takeRestarts(l, l.orPlain().FreeUntilMillis == 0)
 	uncontinued, err := rf.handOver(l, restarts)
@@ -112,8 +116,8 @@ func (rf *refunds) died(l *Lease, reason core.EndReason) error {
 	if restarts, err = rf.withOutage(l, withoutShared(&shared, restarts, was.ownSeats())); err != nil {
 		return err
 	}
-	if reason == core.EndExpired && rf.Has(replacementContinues) {
-		rf.noteExpiry(l, away)
+	if replaceable {
+		rf.noteExpiry(l, prior, away)
 	}
 	open := l.pool.tenant.openCharges[l.user] // they are closed with the user's last lease
 	rf.leases.endLease(l, reason)

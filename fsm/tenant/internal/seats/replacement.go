@@ -18,15 +18,14 @@ type former struct {
 	id      uint64
 	pool    *Pool
 	product core.ProductID
+	units   int64     // of its product
 	credits []*credit // its own, and those of the leases that it left its shared seats to; as far as nothing has continued them
 	apart   bool      // its checkout takes no other credits, since those are for the holder's other programs, or the job's other parts
+	unpaid  int64     // see regain.go
 
 	// The rest is only for a program that is running, and has not started again.
-	running bool
-	// unpaid is the overage that it may buy, because it would have paid for it anyway: seats that were within their free minutes
-	// or are metered by time, and those whose charges were taken back when two programs were mistaken for a crash and its restart.
-	unpaid     int64
-	metered    int64 // see stored.Extra
+	running    bool
+	overage    int64 // see stored.Extra.PriorOverage
 	freeMillis int64 // what was left of its free minutes
 }
 
@@ -112,9 +111,9 @@ func (e *Engine) formers(r request, running bool) (all []*former, err error) {
 
 func (t *Tenant) formerOf(was *stored.Lease, running bool, hostname string) *former {
 	lic, x := t.License(was.License), cmp.Or(was.Extra, &plainExtra)
-	f := &former{id: was.ID, pool: PoolOf(lic), product: lic.ProductID}
+	f := &former{id: was.ID, pool: PoolOf(lic), product: lic.ProductID, units: 1, unpaid: x.Uncounted + x.Continued}
 	if x.Weighed != nil {
-		f.product = core.ProductID(x.Weighed.Product)
+		f.product, f.units = core.ProductID(x.Weighed.Product), x.Weighed.Units
 	}
 	f.add(t.creditOf[was.ID])
 	if x.Shared > 0 && was.Hostname == hostname {
@@ -127,10 +126,7 @@ func (t *Tenant) formerOf(was *stored.Lease, running bool, hostname string) *for
 	if !running {
 		return f
 	}
-	f.running, f.unpaid, f.metered = true, x.Uncounted+x.Continued, x.Metered
-	if lastSign := was.ExpiresMillis - was.TTLMillis; lastSign < was.IssuedMillis+was.TTLMillis { // else it outlived the lease that it took over from
-		f.unpaid += was.TakenOver
-	}
+	f.running, f.overage = true, x.PriorOverage
 	if f.pool.Timed() {
 		f.unpaid = max(0, was.OverageSeats-seatsOf(f.credits))
 	}
@@ -155,7 +151,7 @@ func (h *Hold) replaced() *former {
 	if c == nil {
 		return nil
 	}
-	f := &former{id: c.lease, pool: c.holder.pool, product: core.ProductID(c.weight().Product), apart: h.inJob()}
+	f := &former{id: c.lease, pool: c.holder.pool, product: core.ProductID(c.weight().Product), units: c.weight().Units, apart: h.inJob()}
 	f.add(c)
 	return f
 }
@@ -169,57 +165,6 @@ func (r request) replacedBy(part int, product core.ProductID) []*former {
 		return nil
 	}
 	return r.replaced[part:]
-}
-
-// noteExpiry keeps what a replacement has to know of a lease that is about to expire. away are its restarts in other pools.
-func (rf *refunds) noteExpiry(l *Lease, away []restartElsewhere) {
-	var continued, metered int64
-	if !l.pool.Timed() {
-		continued = rf.continuedSeats
-		for _, one := range away {
-			continued += one.count * l.units()
-		}
-	}
-	pools := append(l.pool.siblings(l.Product()), l.pool)
-	if slices.ContainsFunc(pools, (*Pool).Timed) {
-		now := meteredOverage(pools)
-		for _, p := range pools { // the last one is its own
-			if p.Merged() {
-				metered = p.Expiring.Note(rf.Now/int64(cmp.Or(p.LongestTTL, l.ttl)), now)
-				rf.ledger.storePool(p)
-			}
-		}
-	}
-	if continued+metered > 0 {
-		l.extras()
-		rf.ledger.annotate(l, func(x *stored.Extra) { x.Continued, x.Metered = min(continued, l.ownSeats()), metered })
-	}
-}
-
-// meteredOverage returns the overage in use in those of some pools that have a meter of time.
-func meteredOverage(pools []*Pool) (seats int64) {
-	for _, p := range pools {
-		if p.Timed() {
-			seats += p.seats.Overage
-		}
-	}
-	return seats
-}
-
-// regainable reports whether all overage of a quote continues a use. Under a meter of time, seats change their type and their pool
-// while leases expire and come back one by one. So it is enough that there is no more overage than before.
-func (w *want) regainable(p *Pool, q *quote) bool {
-	unpaid, product := q.overage-q.paid-q.credited, q.product(p)
-	switch f := w.replaced; {
-	case unpaid <= 0:
-		return true
-	case !f.isOf(p, product):
-		return false
-	case unpaid <= f.unpaid && f.pool == p:
-		return true
-	default:
-		return p.Timed() && meteredOverage(append(p.siblings(product), p))+q.overage <= f.metered
-	}
 }
 
 // freeMillisOf returns for how long the overage of a quote is free. A use that goes on doesn't get its free minutes anew.

@@ -18,7 +18,7 @@ func (x *Extra) Empty() bool {
 	return x.Project == "" && !x.Borrowed && x.IdleMillis == 0 && !x.Reclaimed && x.ShareKey == "" && len(x.RuleUses) == 0 &&
 		x.FreeUntilMillis == 0 && x.Uncounted == 0 && !x.Counting && x.Allocations == nil && len(x.Standby) == 0 && x.Kept == 0 && !x.Waited && !x.Orphaned && !x.Declines &&
 		x.Surplus == 0 && x.LastMillis == 0 && x.Demoted == 0 && x.Exempt == 0 && x.Weighed == nil && x.Spelled == "" && x.Job.Parts == 0 &&
-		x.Restarted == 0 && x.Continued == 0 && x.Metered == 0
+		x.Restarted == 0 && x.Continued == 0 && x.PriorOverage == 0
 }
 
 // InJob returns the position of a lease in its job, or the zero value if it is not part of a job.

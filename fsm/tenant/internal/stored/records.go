@@ -86,8 +86,8 @@ type Extra struct {
 	Restarted uint64 `since:"6"` // the lease that its checkout named as a new start; 0: none
 
 	// Only an expired lease has these.
-	Continued int64 `since:"6"` // the seats that later leases went on with, in place of paying for overage
-	Metered   int64 `since:"6"` // the overage under meters of time in its product's pools, before their leases began to expire
+	Continued    int64 `since:"6"` // the seats that later leases went on with, in place of paying for overage
+	PriorOverage int64 `since:"6"` // the overage in its product's pools, before their leases began to expire
 }
 
 // Weighed is the product and weight with which a lease was granted.
@@ -148,8 +148,14 @@ type Pool struct {
 	Naming  Naming  `since:"4"`
 	Passing Passing `since:"4"`
 
-	Expiring RecentPeak `since:"6"` // of Extra.Metered, in periods of LongestTTL
+	Expiring RecentPeak `since:"6"` // of Extra.PriorOverage, in periods of LongestTTL
+	Unpaid   Unpaid     `since:"6"`
 }
+
+// Unpaid is the overage that replacements have left to others, and when they last did, see seats/regain.go.
+//
+//msgp:tuple Unpaid
+type Unpaid struct{ Seats, AtMillis int64 }
 
 // RecentPeak is the highest of some numbers in a period, and in the one before.
 //

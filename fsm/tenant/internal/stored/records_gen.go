@@ -808,7 +808,7 @@ func (z *Extra) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendUint8(o, z.Job.Parts)
 	o = msgp.AppendUint64(o, z.Restarted)
 	o = msgp.AppendInt64(o, z.Continued)
-	o = msgp.AppendInt64(o, z.Metered)
+	o = msgp.AppendInt64(o, z.PriorOverage)
 	return
 }
 
@@ -1233,9 +1233,9 @@ func (z *Extra) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
-		z.Metered, bts, err = msgp.ReadInt64Bytes(bts)
+		z.PriorOverage, bts, err = msgp.ReadInt64Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Metered")
+			err = msgp.WrapError(err, "PriorOverage")
 			return
 		}
 		if zb0001--; zb0001 == 0 {
@@ -2390,8 +2390,8 @@ func (z Passing) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Pool) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 19
-	o = append(o, 0xdc, 0x0, 0x13)
+	// array header, size 20
+	o = append(o, 0xdc, 0x0, 0x14)
 	o = msgp.AppendInt64(o, z.SettledMillis)
 	o, err = z.Metering.MarshalMsg(o)
 	if err != nil {
@@ -2427,6 +2427,10 @@ func (z *Pool) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendInt64(o, z.Expiring.Period)
 	o = msgp.AppendInt64(o, z.Expiring.Peak)
 	o = msgp.AppendInt64(o, z.Expiring.Before)
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendInt64(o, z.Unpaid.Seats)
+	o = msgp.AppendInt64(o, z.Unpaid.AtMillis)
 	return
 }
 
@@ -2655,6 +2659,29 @@ func (z *Pool) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		var zb0006 uint32
+		zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Unpaid")
+			return
+		}
+		if zb0006 != 2 {
+			err = msgp.ArrayError{Wanted: 2, Got: zb0006}
+			return
+		}
+		z.Unpaid.Seats, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Unpaid", "Seats")
+			return
+		}
+		z.Unpaid.AtMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Unpaid", "AtMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2669,7 +2696,7 @@ func (z *Pool) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Pool) Msgsize() (s int) {
-	s = 3 + msgp.Int64Size + z.Metering.Msgsize() + msgp.Int32Size + msgp.Uint64Size + msgp.Uint64Size + msgp.Int64Size + msgp.Int64Size + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + 1 + msgp.Int64Size + msgp.Uint32Size + msgp.Uint64Size + 1 + msgp.Uint64Size + msgp.Uint8Size + msgp.Uint64Size + 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size
+	s = 3 + msgp.Int64Size + z.Metering.Msgsize() + msgp.Int32Size + msgp.Uint64Size + msgp.Uint64Size + msgp.Int64Size + msgp.Int64Size + msgp.Uint8Size + msgp.Uint64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize + msgp.Int64Size + msgp.Int64Size + msgp.BoolSize + msgp.Int64Size + 1 + msgp.Int64Size + msgp.Uint32Size + msgp.Uint64Size + 1 + msgp.Uint64Size + msgp.Uint8Size + msgp.Uint64Size + 1 + msgp.Int64Size + msgp.Int64Size + msgp.Int64Size + 1 + msgp.Int64Size + msgp.Int64Size
 	return
 }
 
@@ -3230,6 +3257,48 @@ func (z *TakenSeats) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z TakenSeats) Msgsize() (s int) {
+	s = 1 + msgp.Int64Size + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z Unpaid) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendInt64(o, z.Seats)
+	o = msgp.AppendInt64(o, z.AtMillis)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Unpaid) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 2 {
+		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
+		return
+	}
+	z.Seats, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Seats")
+		return
+	}
+	z.AtMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "AtMillis")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z Unpaid) Msgsize() (s int) {
 	s = 1 + msgp.Int64Size + msgp.Int64Size
 	return
 }
