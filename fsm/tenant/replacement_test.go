@@ -348,6 +348,30 @@ func TestUnpaidSeatIsBoughtOnlyIfItIsNeeded(t *testing.T) {
 	}
 }
 
+func TestRestartLeavesAnUnpaidSeatToOthers(t *testing.T) {
+	d, users := poolDesk(t), []string{"ben", "ann", "ann"}
+	d.provide("cad", 2, 3, priced(500))
+	dan := d.briefSeats("dan", 1)
+	d.silence(hour)
+	leases := d.oneAfterAnother(users...)
+	d.silence(hour)
+	carryOut(d, license.OpCheckout, d.regaining(leases[2], "ann", 1))
+	carryOut(d, license.OpCheckout, d.regaining(leases[1], "ann", 1))
+	carryOut(d, license.OpCheckout, d.restarting(dan, "dan", 1))
+	carryOut(d, license.OpCheckout, d.regaining(leases[0], "ben", 1))
+	require.EqualValues(t, 1000, d.cost("2026-11"))
+}
+
+func TestSecondCopyRegainsItsOverageLate(t *testing.T) {
+	d := poolDesk(t)
+	d.provide("cad", 1, 3, priced(500))
+	leases := d.oneAfterAnother("ann", "ann")
+	d.silence(hour)
+	d.seat("ann", 1) // the first copy starts again, and names no lease
+	carryOut(d, license.OpCheckout, d.regaining(leases[1], "ann", 1))
+	require.EqualValues(t, 500, d.cost("2026-11"))
+}
+
 func TestRenewalDuringAnOutageCostsNoSeat(t *testing.T) {
 	tokens := func(l *license.License) {
 		licensedProduct("tokens")(l)

@@ -57,7 +57,7 @@ func (w *want) regainable(p *Pool, q *quote, now int64) bool {
 		return false
 	}
 	pools := append(p.siblings(f.product), p)
-	may := w.ownUnpaid(p)
+	may := w.converted(f.unpaid+f.takenOver, p)
 	for _, one := range pools {
 		may += one.unpaidAt(now) * w.seatsIn(p) / w.seatsIn(one)
 	}
@@ -67,13 +67,13 @@ func (w *want) regainable(p *Pool, q *quote, now int64) bool {
 // bought returns the overage of a quote that continues no use.
 func (q *quote) bought() int64 { return q.overage - q.paid - q.credited }
 
-// ownUnpaid returns the unpaid seats of the lease that a want replaces, in the units of a pool.
-func (w *want) ownUnpaid(p *Pool) int64 {
+// converted returns what unpaid seats of the lease that a want replaces are worth in a pool.
+func (w *want) converted(seats int64, p *Pool) int64 {
 	f := w.replaced
 	if f.pool != p && f.pool.Timed() {
 		return 0
 	}
-	return f.unpaid * w.seatsIn(p) / (w.count * f.units)
+	return seats * w.seatsIn(p) / (w.count * f.units)
 }
 
 // unpaidAt returns the unpaid seats that replacements have recently left in a pool.
@@ -84,16 +84,19 @@ func (p *Pool) unpaidAt(now int64) int64 {
 	return p.Unpaid.Seats
 }
 
-// passUnpaid leaves to a pool the unpaid seats that a replacement hasn't bought, or takes those of others that it has.
+// passUnpaid leaves to a pool the unpaid seats that a replacement hasn't bought, or takes those of others that a regain has.
 func (lg *Ledger) passUnpaid(p *Pool, w *want, q *quote) {
 	f := w.replaced
 	if !f.isOf(p, q.product(p)) || f.pool.Timed() {
 		return
 	}
-	owed := q.bought() - w.ownUnpaid(p)
+	owed := q.bought() - w.converted(f.unpaid, p)
 	if owed < 0 {
 		p.Unpaid = stored.Unpaid{Seats: p.unpaidAt(lg.Now) - owed, AtMillis: lg.Now}
 		lg.storePool(p)
+	}
+	if !w.regains { // it may buy anyway
+		return
 	}
 	for _, one := range append(p.siblings(f.product), p) {
 		if taken := min(owed, one.unpaidAt(lg.Now)*w.seatsIn(p)/w.seatsIn(one)); taken > 0 {

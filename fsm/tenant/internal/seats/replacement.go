@@ -26,6 +26,7 @@ type former struct {
 	// The rest is only for a program that is running, and has not started again.
 	running    bool
 	overage    int64 // see stored.Extra.PriorOverage
+	takenOver  int64 // committed seats that it had from a lease that may not have been dead; it may buy them again as overage
 	freeMillis int64 // what was left of its free minutes
 }
 
@@ -102,7 +103,7 @@ func (e *Engine) formers(r request, running bool) (all []*former, err error) {
 		}
 		all = append(all, t.formerOf(was, running, r.Caller.Hostname))
 	}
-	continues := slices.ContainsFunc(all, func(f *former) bool { return len(f.credits) > 0 || f.unpaid > 0 })
+	continues := slices.ContainsFunc(all, func(f *former) bool { return len(f.credits) > 0 || f.unpaid+f.takenOver > 0 })
 	for _, f := range all {
 		f.apart = continues && (running || len(all) > 1)
 	}
@@ -127,6 +128,9 @@ func (t *Tenant) formerOf(was *stored.Lease, running bool, hostname string) *for
 		return f
 	}
 	f.running, f.overage = true, x.PriorOverage
+	if lastSign := was.ExpiresMillis - was.TTLMillis; lastSign < was.IssuedMillis+was.TTLMillis && !f.pool.Timed() { // else it outlived that lease
+		f.takenOver = was.TakenOver
+	}
 	if f.pool.Timed() {
 		f.unpaid = max(0, was.OverageSeats-seatsOf(f.credits))
 	}
