@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -112,27 +111,27 @@ func TestSnapshotBeyondTheLog(t *testing.T) {
 	for i := range 120 {
 		r.propose("n2", 1, add(fmt.Sprint("b", i), 1))
 	}
-	newest := func(node string) string {
-		all, err := filepath.Glob(filepath.Join(r.dir, node, "snapshots", "1", "*-*"))
-		require.NoError(t, err)
-		if len(all) == 0 || strings.HasSuffix(all[len(all)-1], ".tmp") {
-			return ""
-		}
-		return all[len(all)-1]
-	}
-	require.Eventually(t, func() bool { return newest("n2") != "" }, 20*time.Second, 10*time.Millisecond)
+	// A snapshot that the log's length brings about holds only what the follower had applied by then.
+	require.Equal(t, int64(121), r.state("n2", 1).Sum)
+	_, last := r.nodes["n2"].LogRange(1)
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	defer cancel()
+	arrived, err := r.nodes["n2"].Capture(ctx, 1, last)
+	require.NoError(t, err)
+	from := filepath.Dir(arrived.Dir)
+	require.NoError(t, os.CopyFS(filepath.Join(r.dir, "n1", "snapshots", "1", filepath.Base(from)), os.DirFS(from)))
+	arrived.Release()
 	r.stop("n2")
 	r.stop("n3")
-	from := newest("n2")
-	require.NoError(t, os.CopyFS(filepath.Join(r.dir, "n1", "snapshots", "1", filepath.Base(from)), os.DirFS(from)))
 
 	left, err := cluster.OpenStopped(filepath.Join(r.dir, "n1"), nil, slog.Default())
 	require.NoError(t, err)
+	require.Equal(t, arrived.Index, left.Groups[1].Index)
 	require.NoError(t, left.Succeed("new"))
 	require.NoError(t, left.Close())
 	r.start("n1")
 	r.ready("n1")
-	require.Greater(t, r.propose("n1", 1, add("c", 1)), int64(50))
+	require.Equal(t, int64(122), r.propose("n1", 1, add("c", 1)))
 }
 
 func TestFolderWithoutAClusterIsNotOpened(t *testing.T) {
