@@ -10,18 +10,21 @@ import (
 // leaseGuard keeps a leader in office whose own process was held up. Raft steps down unless a majority has answered within
 // LeaderLeaseTimeout, which can neither be changed nor exceed a follower's timeout. After a pause, that check runs before the
 // heartbeats do. But it logs each silent voter before it looks at the next, so the logger can let the heartbeats go first.
+// That comes too late for the first voter, so a leader that has no voter to spare may step down all the same. It then stands again.
 // Safety doesn't rest on that check (see leaderTransport).
 type leaseGuard struct {
 	hclog.Logger
-	leader  *leaderTransport
-	lease   time.Duration
-	starved *starvation
+	trans electionTransport
+	lease time.Duration
 }
 
 // Warn implements hclog.Logger.
 func (l leaseGuard) Warn(msg string, args ...any) {
 	l.Logger.Warn(msg, args...)
 	l.awaitHeartbeats(msg, args)
+	if msg == "failed to contact quorum of nodes, stepping down" {
+		l.trans.standAgain()
+	}
 }
 
 // Debug implements hclog.Logger. Raft uses it after a longer silence.
@@ -36,8 +39,8 @@ func (l leaseGuard) awaitHeartbeats(msg string, args []any) {
 		return
 	}
 	silent, _ := args[1].(raft.ServerID)
-	began, excuse := time.Now(), l.starved.excuse()
-	for time.Since(began) < excuse && l.leader.owesResult(began.Add(-l.lease), silent) {
+	began, excuse := time.Now(), l.trans.starved.excuse()
+	for time.Since(began) < excuse && l.trans.owesResult(began.Add(-l.lease), silent) {
 		time.Sleep(answerPatience)
 	}
 }

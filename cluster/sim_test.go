@@ -97,6 +97,7 @@ func simulate(t *testing.T, test func(t *testing.T, s *sim)) {
 		s := &sim{t: t, dir: t.TempDir(), nodes: map[string]*simNode{}, logs: map[string]vfs.FS{}, heard: map[string]memberlist.Node{}}
 		t.Cleanup(func() {
 			for _, n := range s.all() {
+				n.SkipHandover() // Raft never answers one that is still queued when it shuts down
 				s.stop(n)
 			}
 			time.Sleep(time.Minute) // for calls that nobody waits for

@@ -3,6 +3,8 @@ package cluster
 import (
 	"errors"
 	"io"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -138,6 +140,13 @@ func (t *leaderTransport) owesResult(since time.Time, except raft.ServerID) bool
 		}
 	}
 	return false
+}
+
+// answeredWithin reports whether any voter has answered a heartbeat within a time.
+func (t *leaderTransport) answeredWithin(d time.Duration) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.ContainsFunc(slices.Collect(maps.Values(t.voters)), func(v *voterAnswers) bool { return v.since() < d })
 }
 
 // begin reports whether another heartbeat may be sent, or returns the voter's refusal. After
