@@ -106,6 +106,7 @@ func (g *group) handOver(successors []raft.Server, worst standing, why string) e
 	switch {
 	case its <= worst:
 		g.node.log.Warn("handing leadership over", "group", g.id, "to", to.ID, "why", why)
+		g.handedOver.Store(g.raft.CurrentTerm())
 		return g.raft.LeadershipTransferToServer(to.ID, to.Address).Error()
 	case its == lagging || its == silent:
 		return ErrNotCaughtUp

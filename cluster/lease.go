@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -10,12 +11,13 @@ import (
 // leaseGuard keeps a leader in office whose own process was held up. Raft steps down unless a majority has answered within
 // LeaderLeaseTimeout, which can neither be changed nor exceed a follower's timeout. After a pause, that check runs before the
 // heartbeats do. But it logs each silent voter before it looks at the next, so the logger can let the heartbeats go first.
-// That comes too late for the first voter, so a leader that has no voter to spare may step down all the same. It then stands again.
+// That comes too late for the first voter, so a leader with no voter to spare may step down all the same (see standAgain).
 // Safety doesn't rest on that check (see leaderTransport).
 type leaseGuard struct {
 	hclog.Logger
-	trans electionTransport
-	lease time.Duration
+	trans      electionTransport
+	lease      time.Duration
+	handedOver *atomic.Uint64
 }
 
 // Warn implements hclog.Logger.
@@ -23,7 +25,7 @@ func (l leaseGuard) Warn(msg string, args ...any) {
 	l.Logger.Warn(msg, args...)
 	l.awaitHeartbeats(msg, args)
 	if msg == "failed to contact quorum of nodes, stepping down" {
-		l.trans.standAgain()
+		l.standAgain()
 	}
 }
 
@@ -43,4 +45,33 @@ func (l leaseGuard) awaitHeartbeats(msg string, args []any) {
 	for time.Since(began) < excuse && l.trans.owesResult(began.Add(-l.lease), silent) {
 		time.Sleep(answerPatience)
 	}
+}
+
+// standAgain makes a leader that is stepping down a candidate at once, if a majority still follows it. While a node is starved,
+// they would wait for it for seconds, and elect nobody else. Such an election has no pre-vote, so it would depose a successor.
+func (l leaseGuard) standAgain() {
+	t, r := l.trans, l.trans.raft.Load()
+	if r == nil || t.stuck() || l.handedOver.Load() == r.CurrentTerm() {
+		return
+	}
+	margin := 0
+	for _, s := range r.GetConfiguration().Configuration().Servers {
+		switch {
+		case s.Suffrage != raft.Voter:
+		case s.ID == t.own || t.follows(s.ID, r.CurrentTerm(), t.starved.timeout()):
+			margin++
+		default:
+			margin--
+		}
+	}
+	if margin <= 0 {
+		return
+	}
+	request := &raft.TimeoutNowRequest{ProtocolVersion: raft.ProtocolVersionMax}
+	go func() { // the caller is the goroutine that takes it
+		select {
+		case t.stream.calls <- raft.RPC{Command: request, RespChan: make(chan raft.RPCResponse, 1)}:
+		case <-t.stream.open.Done():
+		}
+	}()
 }

@@ -154,49 +154,48 @@ func TestLeaderOutlastsItsOwnLateHeartbeats(t *testing.T) {
 	}
 }
 
-// One follower is down, and the other gets no heartbeats until the leader has stepped down, as after a pause of the leader.
+// One follower is down, and the leader's heartbeats are late, as after a pause.
 // This also shows that Raft still logs what makes it stand again.
 func TestLeaderWithNoVoterToSpareStandsAgainAtOnce(t *testing.T) {
-	for name, c := range map[string]struct {
-		waits        time.Duration // for a processor
-		stuck, alone bool
-		stands       bool
-	}{
-		"starved":        {waits: time.Second, stands: true},
-		"not starved":    {},
-		"its disk hangs": {waits: time.Second, stuck: true},
-		"nobody answers": {waits: time.Second, alone: true},
+	for name, before := range map[string]func(s *sim, leader, voter, down *simNode){
+		"starved":     nil,
+		"not starved": func(_ *sim, leader, _, _ *simNode) { leader.starved.worst.Store(0) },
+		"its disk hangs": func(s *sim, leader, _, down *simNode) { // with two followers, leaseGuard would outwait both
+			require.NoError(s.t, leader.group(1).raft.RemoveServer(raft.ServerID(down.name), 0, 0).Error())
+			s.pass(leaderStretch * starvedTimeout)
+			leader.fit.disk.waiting = func() time.Duration { return time.Hour }
+			leader.fit.disk.stuckSince.Store(new(time.Now()))
+		},
+		"cut off": func(s *sim, _, voter, _ *simNode) {
+			voter.cutOff()
+			s.pass(ElectionTimeout / 2)
+		},
+		"it has begun a handover": func(s *sim, leader, _, down *simNode) {
+			require.Error(s.t, leader.group(1).handOver([]raft.Server{{ID: raft.ServerID(down.name)}}, ending, "a test"))
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(t *testing.T, s *sim) {
 				leader, others := s.withoutPulse()
 				g, term, voter := leader.group(1), leader.term(1), others[0]
-				others[1].cutOff()
-				voter.group(1).tune(func(rc *raft.ReloadableConfig) { rc.HeartbeatTimeout, rc.ElectionTimeout = time.Hour, time.Hour })
-				g.tune(func(rc *raft.ReloadableConfig) { rc.HeartbeatTimeout = ElectionTimeout }) // in place of the pulse
-				s.pass(time.Second)
-				leader.starved.worst.Store(int64(c.waits))
-				g.raft.RegisterObserver(raft.NewObserver(nil, false, func(o *raft.Observation) bool {
-					if state, changed := o.Data.(raft.RaftState); changed && state == raft.Follower {
-						voter.cut.Store(false)
-					}
-					return false
-				}))
-				switch {
-				case c.stuck: // with a second follower, leaseGuard would outwait the first
-					require.NoError(t, g.raft.RemoveServer(raft.ServerID(others[1].name), 0, 0).Error())
-					s.pass(leaderStretch * starvedTimeout)
-					leader.fit.disk.waiting = func() time.Duration { return time.Hour }
-					leader.fit.disk.stuckSince.Store(new(time.Now()))
-				case c.alone:
-					voter.mute.Store(true)
-				default:
-					voter.cutOff()
+				pace := func(n *simNode, timeout time.Duration) {
+					n.group(1).tune(func(rc *raft.ReloadableConfig) { rc.HeartbeatTimeout, rc.ElectionTimeout = timeout, timeout })
 				}
+				others[1].cutOff()
+				pace(voter, time.Hour)
+				pace(leader, ElectionTimeout) // in place of the pulse
+				s.pass(time.Second)
+				leader.starved.worst.Store(int64(time.Second))
+				if before != nil {
+					before(s, leader, voter, others[1])
+				}
+				require.Equal(t, raft.Leader, g.raft.State())
+
+				pace(leader, 3*time.Second) // a tenth lies between heartbeats
 				s.until("it has stepped down", func() bool { return g.raft.State() != raft.Leader || leader.term(1) > term })
 				s.pass(ElectionTimeout / 2)
-				require.Equal(t, c.stands, leader.term(1) > term)
-				require.Equal(t, c.stands, g.raft.State() == raft.Leader)
+				require.Equal(t, before == nil, leader.term(1) > term)
+				require.Equal(t, before == nil, g.raft.State() == raft.Leader)
 			})
 		})
 	}

@@ -23,21 +23,6 @@ func (t electionTransport) campaigns(term uint64) bool {
 	return r != nil && r.State() == raft.Candidate && r.CurrentTerm() == term
 }
 
-// standAgain makes a leader that is stepping down a candidate at once, if a voter still waits for it. While a node is starved
-// that takes seconds, in which the voter elects nobody else.
-func (t electionTransport) standAgain() {
-	if t.stuck() || !t.answeredWithin(t.starved.timeout()) {
-		return
-	}
-	request := &raft.TimeoutNowRequest{ProtocolVersion: raft.ProtocolVersionMax}
-	go func() { // the caller is the goroutine that takes it
-		select {
-		case t.stream.calls <- raft.RPC{Command: request, RespChan: make(chan raft.RPCResponse, 1)}:
-		case <-t.stream.open.Done():
-		}
-	}()
-}
-
 var (
 	errStuck       = errors.New("this node's disk is stuck")
 	errNoCandidate = errors.New("the replica is no candidate any more")

@@ -3,8 +3,6 @@ package cluster
 import (
 	"errors"
 	"io"
-	"maps"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -36,6 +34,7 @@ type voterAnswers struct {
 	mu      sync.Mutex
 	waiting int       // unanswered heartbeats; mu
 	last    time.Time // when one was last answered; mu
+	follows bool      // the one that ended last was accepted; mu
 	// refusal is the answer of a voter that is in a later term, and refused when it arrived;
 	// such a voter refuses all later heartbeats, too. mu.
 	refusal *raft.AppendEntriesResponse
@@ -142,11 +141,15 @@ func (t *leaderTransport) owesResult(since time.Time, except raft.ServerID) bool
 	return false
 }
 
-// answeredWithin reports whether any voter has answered a heartbeat within a time.
-func (t *leaderTransport) answeredWithin(d time.Duration) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return slices.ContainsFunc(slices.Collect(maps.Values(t.voters)), func(v *voterAnswers) bool { return v.since() < d })
+// follows reports whether a voter has accepted a heartbeat of a term within a time, and none has failed since.
+func (t *leaderTransport) follows(id raft.ServerID, term uint64, within time.Duration) bool {
+	v := t.voter(id, term)
+	if v == nil {
+		return false
+	}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.follows && time.Since(v.last) < within
 }
 
 // begin reports whether another heartbeat may be sent, or returns the voter's refusal. After
@@ -170,6 +173,7 @@ func (v *voterAnswers) end(err error, resp *raft.AppendEntriesResponse) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.waiting--
+	v.follows = err == nil && resp.Success
 	switch {
 	case err != nil:
 	case resp.Success:
