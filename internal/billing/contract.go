@@ -67,10 +67,16 @@ type ContractLine struct {
 	// Outbids means that from the day on which it was made, it bills the days of a revoked license that has a lower fee.
 	Outbids bool
 	// Renews means that it goes on after End. Those days count as costs, but are invoiced only once it has.
-	Renews    bool
-	RenewedOn Day // the first day of its latest renewal; zero: there was none
+	Renews      bool
+	RenewsUntil Day // with Renews: the last day that renewals reach; zero: no limit
+	RenewedOn   Day // the first day of its latest renewal; zero: there was none
 	// CycleFromDay makes the fee of a month that from the day of the month on which the contract began.
 	CycleFromDay bool
+	// WholeMonths, with CycleFromDay, makes whole months of a term that ends on the last day of a month
+	// too short for the day on which its months begin, such as 31 January to 29 February.
+	WholeMonths bool
+	// Cycles are the later days on which billing cycles are counted anew, in order: renewals, and a trial's first price.
+	Cycles []CycleStart
 	// BilledUntil is the last day that the vendor has billed by other means; zero: none.
 	BilledUntil Day
 	Billed      []Price // the prices at which it has; nil: Prices
@@ -84,6 +90,14 @@ type ContractLine struct {
 	SuspendedOn Day
 	// KnownMillis is since when a run can bill it: when it was made or, if it had to wait, accepted.
 	KnownMillis int64
+}
+
+// CycleStart is a day from which a contract is billed like a successor on equal terms.
+type CycleStart struct {
+	From Day
+	// MonthDay is the day of the month on which the months of the fee begin from then on: 1 without
+	// CycleFromDay, and else that of From, unless From is the last day of a month too short for it.
+	MonthDay int
 }
 
 // ErrContract means that a contract line cannot be billed; the text says why.
