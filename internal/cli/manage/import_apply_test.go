@@ -160,6 +160,7 @@ func TestImportComparesLicenses(t *testing.T) {
 	now := importer.License{Start: importDay, End: "2026-12-31", Seats: 3}
 	later := importer.License{Start: "2027-01-01", End: importer.Forever, Seats: 2}
 	issuedNow, issuedLater := issuedCAD("a", ok, "2026-01-01", "2026-12-31", 3), issuedCAD("b", ok, "2027-01-01", "", 2)
+	renewing := strings.Replace(issuedCAD("a", ok, "2026-01-01", "2027-03-31", 3), `"contract":{`, `"contract":{"auto_renew":true,`, 1)
 	patch := func(id, contract string, seats int) string {
 		return fmt.Sprintf(`PATCH /api/v1/licenses/%s {"contract":{%s},"entitlement":{"commit_qty":%d,"max_overage":0,%s,"total_licenses":%[3]d},"product":{"version":""}}`, id, contract, seats, noTerms)
 	}
@@ -188,7 +189,14 @@ func TestImportComparesLicenses(t *testing.T) {
 		},
 		"those that grow come last, the latest first": {
 			issued: []string{issuedCAD("a", ok, "2026-01-01", "2026-09-30", 3), issuedCAD("b", ok, "2026-10-01", "2027-09-30", 2)}, planned: []importer.License{now, later}, result: "overwritten|a, b",
-			changes: []string{patch("b", `"auto_renew":false,"end_date":"9999-12-31","start_date":"2027-01-01"`, 2), patch("a", `"end_date":"2026-12-31"`, 3)},
+			changes: []string{patch("b", `"auto_renew":false,"end_date":"9999-12-31","start_date":"2027-01-01"`, 2), patch("a", `"auto_renew":false,"end_date":"2026-12-31"`, 3)},
+		},
+		"one that shrinks goes on renewing": {
+			issued: []string{renewing}, planned: []importer.License{now}, result: "overwritten|a", changes: []string{patch("a", `"auto_renew":true,"end_date":"2026-12-31"`, 3)},
+		},
+		"one that loses its end stops renewing": {
+			issued: []string{renewing}, planned: []importer.License{{Start: importDay, End: importer.Forever, Seats: 3}}, result: "overwritten|a",
+			changes: []string{patch("a", `"auto_renew":false,"end_date":"9999-12-31"`, 3)},
 		},
 		"those that shrink come first": {
 			issued: []string{issuedCAD("a", ok, "2026-01-01", "2027-03-31", 3), issuedCAD("b", ok, "2027-04-01", "", 2)}, planned: []importer.License{now, later}, result: "overwritten|a, b",

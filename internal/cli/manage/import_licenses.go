@@ -25,6 +25,7 @@ type issuedLicense struct {
 	amended   bool // since it was made for its line
 	displaced bool // by a line of another product
 	imported  bool
+	renews    bool
 	currency  string
 	metering  mgmt.Metering
 }
@@ -40,8 +41,8 @@ func issuedOf(l *mgmt.AnyLicense) issuedLicense {
 	e, t := &l.Entitlement, &l.Entitlement.SeatTerms
 	issued := issuedLicense{
 		ID: l.LicenseID, Status: core.LicenseStatus(l.Status), AddOn: l.AddOn, currency: e.Pricing.Currency, metering: e.Metering,
-		imported: strings.HasPrefix(l.CRMOpportunityID, core.ImportedOpportunity),
-		Start:    mgmt.Value(l.Contract.StartDate), End: cmp.Or(mgmt.Value(l.Contract.EndDate), importer.Forever),
+		imported: strings.HasPrefix(l.CRMOpportunityID, core.ImportedOpportunity), renews: l.Contract.AutoRenew,
+		Start: mgmt.Value(l.Contract.StartDate), End: cmp.Or(mgmt.Value(l.Contract.EndDate), importer.Forever),
 		Seats: e.CommitQty, Overage: e.MaxOverage, Version: mgmt.Value(l.Product.Version), Attributes: e.Attributes,
 		Terms: importer.Terms{
 			Share: cmp.Or(t.Share, "none"), LingerSeconds: t.LingerSeconds, BorrowDays: t.MaxBorrowDays, NamedUsers: t.NamedUsers, NamedChangeDays: t.NamedUserChangeDays,
@@ -262,8 +263,8 @@ func (m *poolMatch) amend(ctx context.Context, a *publicAPI) error {
 			},
 			Contract: mgmt.LicenseChangeContract{EndDate: &want.End},
 		}
-		if want.End == importer.Forever {
-			change.Contract.AutoRenew = new(false)
+		if want.End != p.have.End { // an earlier end that doesn't state it turns it off
+			change.Contract.AutoRenew = new(p.have.renews && want.End != importer.Forever)
 		}
 		if p.have.Start > m.today {
 			change.Contract.StartDate = &want.Start
