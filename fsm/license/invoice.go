@@ -204,6 +204,7 @@ type Share struct {
 	Minor   int64 `since:"2"`
 	Before  int64 `since:"2"`
 	// Of narrows overage to the charges of one month, and what takes them back; 0: all that the month has booked.
+	// From format 6 on, it also tells the fees of a license's terms apart: 0 is the first, and a later one has its first day.
 	Of uint32 `since:"3"`
 }
 

@@ -40,7 +40,7 @@ func isBilled(b *license.Billed, s *license.Share) bool {
 	prepaid := int64(0)
 	for _, o := range b.Spans {
 		switch {
-		case o.Void || o.Overage != s.Overage || o.First > s.Last || s.First > o.Last || apart(o.Of, s.Of):
+		case o.Void || o.Overage != s.Overage || o.First > s.Last || s.First > o.Last || apart(&o, s):
 		case o.Prepaid && s.Prepaid:
 			prepaid += o.Minor
 		default:
@@ -50,8 +50,10 @@ func isBilled(b *license.Billed, s *license.Share) bool {
 	return prepaid != s.Before
 }
 
-// apart reports whether two shares of one month's overage are about the charges of different months.
-func apart(a, b uint32) bool { return a != 0 && b != 0 && a != b }
+// apart reports whether two shares of one month are the fees of different terms, or about the charges of different months.
+func apart(o *license.Span, s *license.Share) bool {
+	return o.Of != s.Of && (!s.Overage || o.Of != 0 && s.Of != 0)
+}
 
 // validShare reports whether an invoice of a month may bill a share. Only prepaid fees are of later months.
 func validShare(s *license.Share, month uint32) bool {
@@ -67,7 +69,7 @@ func validShare(s *license.Share, month uint32) bool {
 // addBilled adds a share, replacing the void spans that it covers.
 func addBilled(b *license.Billed, s *license.Share, invoice string) {
 	b.Spans = slices.DeleteFunc(b.Spans, func(o license.Span) bool {
-		return o.Void && o.Overage == s.Overage && s.First <= o.First && o.Last <= s.Last && !apart(o.Of, s.Of)
+		return o.Void && o.Overage == s.Overage && s.First <= o.First && o.Last <= s.Last && !apart(&o, s)
 	})
 	b.Spans = append(b.Spans, license.Span{Overage: s.Overage, First: s.First, Last: s.Last, Invoice: invoice, Prepaid: s.Prepaid, Minor: s.Minor, Of: s.Of})
 }

@@ -50,6 +50,20 @@ func TestNothingIsBilledTwice(t *testing.T) {
 	}
 }
 
+func TestTermsOfOneMonthAreBilledApart(t *testing.T) {
+	const renewal = 740_000
+	first := license.Span{First: 9, Last: 9, Prepaid: true, Minor: 100, Invoice: "a"}
+	b, later := &license.Billed{Spans: []license.Span{first}}, &license.Share{First: 9, Last: 9, Prepaid: true, Minor: 20, Of: renewal}
+	require.False(t, isBilled(b, later))
+	addBilled(b, later, "b")
+	require.True(t, isBilled(b, later))
+	require.False(t, isBilled(b, &license.Share{First: 9, Last: 9, Prepaid: true, Before: 100}))
+
+	b.Spans[0].Void = true
+	addBilled(b, later, "c")
+	require.Equal(t, "a", b.Spans[0].Invoice, "the first term still waits for its replacement")
+}
+
 func TestShareReplacesTheVoidSpansWithinIt(t *testing.T) {
 	stay := []license.Span{{First: 3, Last: 5, Void: true}, {First: 5, Last: 7, Void: true}, {First: 5, Last: 5, Void: true, Overage: true}, {First: 5, Last: 5}}
 	b := &license.Billed{Spans: append([]license.Span{{First: 4, Last: 6, Void: true}}, stay...)}
