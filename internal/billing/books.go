@@ -35,10 +35,12 @@ type Books struct {
 	OnlyHeld  bool
 	InAdvance bool // commit fees are billed when their cycle begins
 
-	Fees map[core.LicenseID]map[Month]Mark
+	Fees map[Term]map[Month]Mark
 	// Amounts has the fees whose amount is known. In Fees they are MarkBilled. The others were billed in arrears
 	// before format 3, and are never corrected.
-	Amounts map[core.LicenseID]map[Month]Amount
+	Amounts map[Term]map[Month]Amount
+	// Terms has the From of each later term in Amounts.
+	Terms map[core.LicenseID][]Day
 	// Overage marks all that the month being run has booked for a license. Sources can mark a part of it.
 	Overage map[core.LicenseID]Mark
 	Sources map[Supply]Source
@@ -50,7 +52,7 @@ type Hold struct {
 	Past        bool  // a later month had been run, so it billed nothing in advance
 }
 
-// Amount is what has been billed of a license's fee for a month.
+// Amount is what has been billed of a term's fee for a month.
 type Amount struct {
 	Minor int64 // by documents that are not void
 	// Mark is zero unless a document for the month is void. Then the month is left alone (MarkBilled)
@@ -61,6 +63,7 @@ type Amount struct {
 // Supply is a license's commit fee of a month, or overage that was booked in it.
 type Supply struct {
 	License core.LicenseID
+	Term    Day // of a fee: the From of its Term
 	Month   Month
 	Overage bool
 	Of      Month // of overage: the month of the charges; 0: all that Month has booked
@@ -79,20 +82,20 @@ type Source struct {
 
 // overage returns how far the overage is billed that was booked in a month for the charges of another, or of the same.
 func (b *Books) overage(id core.LicenseID, month, of Month) Source {
-	if part := b.Sources[Supply{id, month, true, of}]; part.Mark != 0 {
+	if part := b.Sources[Supply{id, 0, month, true, of}]; part.Mark != 0 {
 		return part
 	}
-	whole := b.Sources[Supply{id, month, true, 0}]
+	whole := b.Sources[Supply{id, 0, month, true, 0}]
 	whole.Mark = b.Overage[id]
 	return whole
 }
 
 // charged returns which documents have billed the charges of an earlier month.
 func (b *Books) charged(id core.LicenseID, month Month) Source {
-	return cmp.Or(b.Sources[Supply{id, month, true, month}], b.Sources[Supply{id, month, true, 0}])
+	return cmp.Or(b.Sources[Supply{id, 0, month, true, month}], b.Sources[Supply{id, 0, month, true, 0}])
 }
 
-// feeMonths returns the months whose fee is billed for the first time, or anew, with the invoice of a period.
+// feeMonths returns a term's months whose fee is billed for the first time, or anew, with the invoice of a period.
 func (b *Books) feeMonths(c *ContractLine, period Month) []Month {
 	due := func(period Month) []Month {
 		then := *b
@@ -109,15 +112,15 @@ func (b *Books) feeMonths(c *ContractLine, period Month) []Month {
 	for held := range b.Held {
 		if held < period && len(months) > 0 && known(held) {
 			kept := due(held)
-			months = slices.DeleteFunc(months, func(m Month) bool { return b.Fees[c.License][m] == 0 && slices.Contains(kept, m) })
+			months = slices.DeleteFunc(months, func(m Month) bool { return b.Fees[c.key()][m] == 0 && slices.Contains(kept, m) })
 		}
 	}
 	return months
 }
 
-// addDifferences adds a line for each month that has been billed and costs something else now.
+// addDifferences adds a line for each month of a term that has been billed and costs something else now.
 func (ds *drafts) addDifferences(period Month, c *ContractLine, books *Books) error {
-	amounts, invoiced := books.Amounts[c.License], c.invoiced()
+	amounts, invoiced := books.Amounts[c.key()], c.invoiced()
 	for _, m := range slices.Sorted(maps.Keys(amounts)) {
 		billed := amounts[m]
 		// An invoice reaches a year ahead. What a later month's has billed beyond that waits for its run.
@@ -132,7 +135,7 @@ func (ds *drafts) addDifferences(period Month, c *ContractLine, books *Books) er
 		case billed.Minor == 0 && owed != 0:
 			err = ds.addFees(period, c, m, books)
 		case billed.Minor != owed || billed.Mark == MarkAgain: // a line of 0 settles what is void
-			item, source := c.line(LineCommit, c.feeDays(m)), books.Sources[Supply{License: c.License, Month: m}]
+			item, source := c.line(LineCommit, c.ownDays(m)), books.Sources[c.supply(m)]
 			item.Description = c.ProductName + " - Commit adjustment, " + m.String()
 			item.Quantity, item.Fee, item.Before, item.Corrects, item.Replaces = 1, m, billed.Minor, source.Invoice, source.Void
 			item.Amount, err = add(owed, -billed.Minor)
@@ -174,13 +177,16 @@ func (b *Books) NotInvoiced(month Month, contracts []ContractLine, sums []Overag
 			return nil, err
 		}
 		u := Unbilled{Contract: c, Currency: c.Currency, Overage: overage[c.License]}
-		if billed, known := b.Amounts[c.License][month]; known || b.Fees[c.License][month] != MarkBilled {
+		if billed, known := b.Amounts[c.key()][month]; known || b.Fees[c.key()][month] != MarkBilled {
 			rest := c.invoiced()
 			rest.Renews = c.Renews // as in costs
 			if u.Fee, err = commitFeeTotal(rest, month.Days()); err != nil {
 				return nil, err
 			}
 			u.Fee -= billed.Minor // neither is negative
+			for _, from := range b.Terms[c.License] {
+				u.Fee -= b.Amounts[Term{c.License, from}][month].Minor
+			}
 		}
 		if u.Total, err = add(u.Fee, u.Overage); err != nil {
 			return nil, err

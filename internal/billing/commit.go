@@ -11,7 +11,7 @@ type CommitFee struct {
 // Whole reports whether the line is a whole month's fee rather than a prorated one.
 func (f CommitFee) Whole() bool { return f.Days.whole() }
 
-// appendCommitFees appends a valid contract's commit fees of a calendar month, in order of days: the whole fee
+// appendCommitFees appends a term's commit fees of a calendar month, in order of days: the whole fee
 // if one price covers the whole month, otherwise fee × days / days of the month for each
 // price, rounded once, half away from zero. Price versions that change neither fee nor
 // quantity share a line. Adjacent lines at the same fee are rounded together, so a change of
@@ -52,7 +52,7 @@ func appendCommitFees(fees []CommitFee, c *ContractLine, m Month) ([]CommitFee, 
 	return fees, nil
 }
 
-// billable returns the commit fees of a month that invoices bill.
+// billable returns a term's commit fees of a month that invoices bill.
 func (c *ContractLine) billable(m Month) ([]CommitFee, error) {
 	return appendCommitFees(nil, c.invoiced(), m)
 }
@@ -69,6 +69,20 @@ func CommitFeeTotal(c *ContractLine, within Range) (int64, error) {
 }
 
 func commitFeeTotal(c *ContractLine, within Range) (total int64, err error) {
+	const longestMonth = 31
+	if c = c.renewed(within.End + longestMonth); len(c.Cycles) == 0 {
+		return addTermFees(0, c, within)
+	}
+	for t := range c.terms(Range{within.Start - longestMonth, within.End}) {
+		if total, err = addTermFees(total, t, within); err != nil {
+			return 0, err
+		}
+	}
+	return total, nil
+}
+
+// addTermFees adds one term's part of CommitFeeTotal to a total.
+func addTermFees(total int64, c *ContractLine, within Range) (int64, error) {
 	covered := c.expected()
 	first := max(covered.Start.Month(), within.Start.Month())
 	last := min(covered.End.Month(), within.End.Month())
@@ -92,7 +106,7 @@ func commitFeeTotal(c *ContractLine, within Range) (total int64, err error) {
 
 // FeesAfter returns the commit fees of the days after one, up to the contract's end. Errors: ErrContract, ErrOverflow.
 func FeesAfter(c *ContractLine, d Day) (int64, error) {
-	return CommitFeeTotal(c.after(d), Range{c.feeMonth(d).First(), lastDay})
+	return CommitFeeTotal(c.after(d), Range{max(firstMonth, d.Month()-1).First(), lastDay})
 }
 
 // In reports whether a report on whole days lists the license even without overage: its contract
@@ -105,15 +119,15 @@ func (c *ContractLine) In(within Range) bool {
 }
 
 // closing returns the month whose invoice bills the fee of a covered month. Cycles are
-// counted from the month in which the contract begins, and each is billed in the month
-// of its last day. The contract's end or a revocation closes the current cycle early, so that no
+// counted from the month in which the term begins, and each is billed in the month
+// of its last day. The term's end or a revocation closes the current cycle early, so that no
 // fee stays unbilled. Quarters are therefore the contract's, not the calendar's: a
 // contract that starts on 15 February is billed for February to April in April.
 func (c *ContractLine) closing(m Month) Month {
 	return min(c.feeDays(c.opening(m)+c.Cycle.months()-1).End, c.covered().End).Month()
 }
 
-// Due returns the months whose commit fee is billed with the invoice of period, in order.
+// Due returns a term's months whose commit fee is billed with the invoice of period, in order.
 // These are the months of the cycle that closes with it, and unbilled months of earlier
 // cycles whose invoices have already been run, which happens when the contract was
 // changed afterwards.
@@ -122,7 +136,7 @@ func Due(c *ContractLine, period Month, books *Books) (months []Month) {
 	if covered.Count() == 0 || c.Cycle.months() == 0 {
 		return nil
 	}
-	marks := books.Fees[c.License]
+	marks := books.Fees[c.key()]
 	from := max(covered.Start.Month(), min(books.From, period)-CycleYearly.months())
 	for m := from; m <= min(period, c.feeMonth(covered.End)); m++ {
 		closing := c.closing(m)

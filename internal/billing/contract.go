@@ -1,6 +1,7 @@
 package billing
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -90,6 +91,10 @@ type ContractLine struct {
 	SuspendedOn Day
 	// KnownMillis is since when a run can bill it: when it was made or, if it had to wait, accepted.
 	KnownMillis int64
+
+	// Of a term: its From and MonthDay, and the next one's From. Zero: none.
+	from, next Day
+	monthDay   int
 }
 
 // CycleStart is a day from which a contract is billed like a successor on equal terms.
@@ -129,6 +134,11 @@ func (c *ContractLine) Validate() error {
 			return refuse("prices are not in order of their first day")
 		}
 	}
+	for i := 1; i < len(c.Cycles); i++ {
+		if c.Cycles[i].From <= c.Cycles[i-1].From {
+			return refuse("cycles are not in order of their first day")
+		}
+	}
 	return nil
 }
 
@@ -166,26 +176,9 @@ func (c *ContractLine) covered() Range {
 // expected returns the days that are covered, or will be by renewals.
 func (c *ContractLine) expected() Range {
 	if c.Renews {
-		return Range{c.Start, lastDay}
+		return Range{c.Start, max(c.End, cmp.Or(c.RenewsUntil, lastDay))}
 	}
 	return c.covered()
-}
-
-// feeDays returns the days that the fee of a month is for.
-func (c *ContractLine) feeDays(m Month) Range {
-	if !c.CycleFromDay {
-		return m.Days()
-	}
-	first := func(m Month) Day { return min(m.First()+c.Start-c.Start.Month().First(), m.Last()) }
-	return Range{first(m), first(m+1) - 1}
-}
-
-// feeMonth returns the month whose fee is for a day.
-func (c *ContractLine) feeMonth(d Day) Month {
-	if d < c.feeDays(d.Month()).Start {
-		return d.Month() - 1
-	}
-	return d.Month()
 }
 
 // after returns the contract without renewals to come, and without the fees up to a day.

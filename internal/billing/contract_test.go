@@ -4,15 +4,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // invoiced returns the commit fees that the runs of 2027 and 2028 bill, by the month that is run. renew is
 // called before each.
 func invoiced(t *testing.T, c *ContractLine, inAdvance bool, renew func(Month)) map[string]int64 {
 	marks, totals := map[Month]Mark{}, map[string]int64{}
-	books := &Books{From: month(t, "2027-01"), InAdvance: inAdvance, Fees: map[core.LicenseID]map[Month]Mark{c.License: marks}}
+	books := &Books{From: month(t, "2027-01"), InAdvance: inAdvance, Fees: map[Term]map[Month]Mark{c.key(): marks}}
 	for period := books.From; period <= month(t, "2028-12"); period++ {
 		renew(period)
 		books.Through = period - 1

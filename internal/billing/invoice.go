@@ -45,7 +45,8 @@ type LineItem struct {
 	UnitPrice   int64  // minor units; if PerUnit is set, Amount = Quantity × UnitPrice
 	PerUnit     bool   // whether UnitPrice is shown
 	Fee         Month  // the month of a commit fee; zero: overage of the invoice's month
-	Before      int64  // of a commit fee: what its month has been billed with so far
+	Term        Day    // of a commit fee: the From of its Term
+	Before      int64  // of a commit fee: what its term's month has been billed with so far
 	OtherDays   int64  // the part of Before that is not for Days
 	Of          Month  // of overage: the month of the charges, which for adjustments may be an earlier one
 	// Corrects is the valid invoice that has billed what the line changes, and Replaces the void one that had the line.
@@ -67,7 +68,7 @@ type LineItem struct {
 // line returns a line of the license, with the seats that are committed at the end of its days.
 func (c *ContractLine) line(kind LineKind, days Range) LineItem {
 	seats := priceOn(c.Prices, days.End).CommitQty
-	return LineItem{License: c.License, Kind: kind, Product: c.Product, Name: c.ProductName, Days: days, Seats: seats, Units: c.Weighted}
+	return LineItem{License: c.License, Kind: kind, Product: c.Product, Name: c.ProductName, Days: days, Seats: seats, Units: c.Weighted, Term: c.from}
 }
 
 // Invoice is what a vendor bills a customer for a month in one currency. Its amounts
@@ -176,22 +177,34 @@ func (d *draft) account() customer {
 }
 
 func (ds *drafts) addCommit(period Month, c *ContractLine, books *Books) error {
-	for _, m := range books.feeMonths(c, period) {
-		if err := ds.addFees(period, c, m, books); err != nil {
+	for t := range c.terms(Range{c.Start, c.End}) {
+		for _, m := range books.feeMonths(t, period) {
+			if err := ds.addFees(period, t, m, books); err != nil {
+				return err
+			}
+		}
+		if err := ds.addDifferences(period, t, books); err != nil {
 			return err
 		}
 	}
-	return ds.addDifferences(period, c, books)
+	for _, from := range books.Terms[c.License] {
+		if !c.begins(from) {
+			if err := ds.addDifferences(period, c.term(from), books); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
-// addFees adds the commit fees of a month.
+// addFees adds a term's commit fees of a month.
 func (ds *drafts) addFees(period Month, c *ContractLine, m Month, books *Books) error {
 	fees, err := c.billable(m)
 	for _, f := range fees {
 		if f.Minor != 0 {
 			item := c.line(LineCommit, f.Days)
 			item.Description, item.Amount, item.Quantity, item.Fee, item.Seats = commitText(c, f, period), f.Minor, 1, m, f.CommitQty
-			item.Replaces = books.Sources[Supply{License: c.License, Month: m}].Void
+			item.Replaces = books.Sources[c.supply(m)].Void
 			*ds = append(*ds, draft{contract: c, currency: c.Currency, rank: rankCommit, from: int64(f.Days.Start), item: item})
 		}
 	}
@@ -277,6 +290,7 @@ func compareDrafts(a, b draft) int {
 		strings.Compare(string(a.contract.Product), string(b.contract.Product)),
 		strings.Compare(string(a.contract.License), string(b.contract.License)),
 		cmp.Compare(a.rank, b.rank),
+		cmp.Compare(a.item.Term, b.item.Term),
 		cmp.Compare(a.from, b.from),
 	)
 }

@@ -6,7 +6,7 @@ func (c *ContractLine) opening(m Month) Month { return m - (m-c.Start.Month())%c
 // current reports whether a run is of the latest month, and not an earlier one that is run again.
 func (b *Books) current(period Month) bool { return period >= b.Through && period+1 >= b.From }
 
-// dueInAdvance returns the unbilled months of the cycles that have begun when period is invoiced, which is
+// dueInAdvance returns the unbilled months of a term's cycles that have begun when period is invoiced, which is
 // in the month after it, and that Due leaves for later.
 func dueInAdvance(c *ContractLine, period Month, books *Books) (months []Month) {
 	covered := c.covered()
@@ -15,7 +15,7 @@ func dueInAdvance(c *ContractLine, period Month, books *Books) (months []Month) 
 	}
 	year := CycleYearly.months()
 	for m := max(covered.Start.Month(), period-year); m <= min(c.feeMonth(covered.End), period+year); m++ {
-		if books.Fees[c.License][m] == 0 && c.opening(m) <= period+1 && c.closing(m) > period {
+		if books.Fees[c.key()][m] == 0 && c.opening(m) <= period+1 && c.closing(m) > period {
 			months = append(months, m)
 		}
 	}

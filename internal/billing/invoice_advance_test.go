@@ -4,8 +4,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // TestDifferencesReachAYearAhead runs November again after December's draft, which bills the next year, was issued.
@@ -14,10 +12,10 @@ func TestDifferencesReachAYearAhead(t *testing.T) {
 	c.Cycle, c.End = CycleYearly, day(t, "2025-10-31")
 	books := &Books{
 		From: november, Through: november, InAdvance: true,
-		Fees: map[core.LicenseID]map[Month]Mark{c.License: {}}, Amounts: map[core.LicenseID]map[Month]Amount{c.License: {}},
+		Fees: map[Term]map[Month]Mark{c.key(): {}}, Amounts: map[Term]map[Month]Amount{c.key(): {}},
 	}
 	for m := c.Start.Month(); m <= month(t, "2025-12"); m++ {
-		books.Fees[c.License][m], books.Amounts[c.License][m] = MarkBilled, Amount{Minor: 5000_00}
+		books.Fees[c.key()][m], books.Amounts[c.key()][m] = MarkBilled, Amount{Minor: 5000_00}
 	}
 	for period, want := range map[Month]int64{november: -5000_00, november + 1: -10_000_00} {
 		list, err := Invoices(period, []ContractLine{*c}, nil, books)
@@ -54,7 +52,7 @@ func TestCycleIsBilledWhenItBegins(t *testing.T) {
 		for m := range c.billed {
 			fees[january+m] = MarkBilled
 		}
-		books := &Books{From: january + c.from, Through: january + c.through, InAdvance: true, Fees: map[core.LicenseID]map[Month]Mark{contract.License: fees}}
+		books := &Books{From: january + c.from, Through: january + c.through, InAdvance: true, Fees: map[Term]map[Month]Mark{contract.key(): fees}}
 		list, err := Invoices(january+c.period, []ContractLine{*contract}, nil, books)
 		require.NoError(t, err, name)
 		months := map[bool][]Month{}
@@ -96,8 +94,8 @@ func TestPrepaidMonthIsSettled(t *testing.T) {
 		contract := mercedes(t)
 		contract.Prices[0].CommitFeeMonthly = c.fee
 		books := &Books{
-			From: january, Fees: map[core.LicenseID]map[Month]Mark{contract.License: {january: MarkBilled, march: MarkBilled}},
-			Amounts: map[core.LicenseID]map[Month]Amount{contract.License: {march: c.paid}},
+			From: january, Fees: map[Term]map[Month]Mark{contract.key(): {january: MarkBilled, march: MarkBilled}},
+			Amounts: map[Term]map[Month]Amount{contract.key(): {march: c.paid}},
 		}
 		if c.rerun {
 			books.Through = january + 1

@@ -7,8 +7,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
-
-	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // rebill adds to billed what a month has come to cost more or less, and returns those lines.
@@ -16,7 +14,7 @@ func rebill(t require.TestingT, c *ContractLine, m Month, billed *[]LineItem) []
 	var all drafts
 	before, err := feeOn(*billed, c.feeDays(m))
 	require.NoError(t, err)
-	books := &Books{Amounts: map[core.LicenseID]map[Month]Amount{c.License: {m: {Minor: before.minor}}}}
+	books := &Books{Amounts: map[Term]map[Month]Amount{c.key(): {m: {Minor: before.minor}}}}
 	require.NoError(t, all.addDifferences(m, c, books))
 	var lines []LineItem
 	for i := range all {

@@ -250,7 +250,7 @@ func TestInvoicesBillEverythingOnce(t *testing.T) {
 		c := anyContract(t)
 		whole := Range{NewDay(2022, 12, 1), NewDay(2027, 1, 31)}
 		var want, billed int64
-		books := &Books{From: whole.Start.Month(), Fees: map[core.LicenseID]map[Month]Mark{c.License: {}}}
+		books := &Books{From: whole.Start.Month(), Fees: map[Term]map[Month]Mark{c.key(): {}}}
 		for m := whole.Start.Month(); m <= whole.End.Month(); m++ {
 			books.Through = m - 1
 			switch rapid.IntRange(0, 9).Draw(t, "amend") {
@@ -277,7 +277,7 @@ func TestInvoicesBillEverythingOnce(t *testing.T) {
 						require.Equal(t, l.Amount, l.UnitPrice*l.Quantity)
 					}
 					if l.Fee != 0 {
-						books.Fees[c.License][l.Fee] = MarkBilled
+						books.Fees[c.key()][l.Fee] = MarkBilled
 					}
 				}
 				require.Equal(t, v.Total, lines)
@@ -297,7 +297,7 @@ func TestBooks(t *testing.T) {
 	m := mercedes(t)
 	november := month(t, "2025-11")
 	fees := map[Month]Mark{month(t, "2025-08"): MarkBilled, month(t, "2025-06"): MarkAgain, november: MarkBilled}
-	books := &Books{From: month(t, "2025-07"), Through: month(t, "2025-09"), Fees: map[core.LicenseID]map[Month]Mark{m.License: fees}}
+	books := &Books{From: month(t, "2025-07"), Through: month(t, "2025-09"), Fees: map[Term]map[Month]Mark{m.key(): fees}}
 	due := func() (months []string) {
 		for _, d := range Due(m, november, books) {
 			months = append(months, d.String())

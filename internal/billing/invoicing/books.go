@@ -20,7 +20,7 @@ func sharesOf(v *billing.Invoice) (shares []license.Share) {
 		month := uint32(cmp.Or(line.Fee, v.Period))
 		share := license.Share{LicenseID: line.License, Overage: line.Fee == 0, First: month, Last: month, Of: uint32(line.Of)}
 		if line.Fee != 0 {
-			share.Prepaid, share.Minor, share.Before = true, line.Amount, line.Before
+			share.Prepaid, share.Minor, share.Before, share.Of = true, line.Amount, line.Before, uint32(line.Term)
 		}
 		at := slices.IndexFunc(shares, func(s license.Share) bool {
 			return s.LicenseID == share.LicenseID && s.Overage == share.Overage && s.First == month && s.Of == share.Of
@@ -59,8 +59,9 @@ type books struct {
 func (r *reader) readBooks(ctx context.Context, vendor core.VendorID, ids []core.LicenseID, b *books) (*books, error) {
 	b.fees = make(map[billing.Supply][]billing.InvoiceID)
 	b.latest, b.Books = make(map[core.LicenseID]string), billing.Books{
-		Fees: make(map[core.LicenseID]map[billing.Month]billing.Mark), Overage: make(map[core.LicenseID]billing.Mark),
-		Amounts: make(map[core.LicenseID]map[billing.Month]billing.Amount), Sources: make(map[billing.Supply]billing.Source),
+		Fees: make(map[billing.Term]map[billing.Month]billing.Mark), Overage: make(map[core.LicenseID]billing.Mark),
+		Amounts: make(map[billing.Term]map[billing.Month]billing.Amount), Sources: make(map[billing.Supply]billing.Source),
+		Terms: make(map[core.LicenseID][]billing.Day),
 	}
 	list := license.ListBilled{Limit: core.MaxListLimit}
 	if b.adjusted == nil {
@@ -84,7 +85,6 @@ func (r *reader) readBooks(ctx context.Context, vendor core.VendorID, ids []core
 // mark enters what has been billed for a license.
 func (b *books) mark(of *license.Billed) {
 	id := of.LicenseID
-	b.Fees[id], b.Amounts[id] = make(map[billing.Month]billing.Mark), make(map[billing.Month]billing.Amount)
 	// if a month was voided and billed again, the new invoice counts
 	for _, void := range []bool{true, false} {
 		for i := range of.Spans {
@@ -97,19 +97,34 @@ func (b *books) mark(of *license.Billed) {
 		}
 	}
 	// If the invoice that billed a month first is void, what is valid has only corrected it, before format 3.
-	seen := make(map[uint32]bool)
+	seen := make(map[billing.Supply]bool)
 	for _, span := range of.Spans {
-		if supply := (billing.Supply{License: id, Month: billing.Month(span.First)}); span.Prepaid && !seen[span.First] {
-			if seen[span.First] = true; span.Void {
+		if supply := supplyOf(id, billing.Month(span.First), &span); span.Prepaid && !seen[supply] {
+			if seen[supply] = true; span.Void {
 				b.Sources[supply] = billing.Source{Void: b.Sources[supply].Void}
 			}
 		}
 	}
 }
 
+// supplyOf returns what a span bills in one of its months.
+func supplyOf(id core.LicenseID, m billing.Month, span *license.Span) billing.Supply {
+	if span.Overage {
+		return billing.Supply{License: id, Month: m, Overage: true, Of: billing.Month(span.Of)}
+	}
+	return billing.Supply{License: id, Month: m, Term: billing.Day(span.Of)}
+}
+
 // markMonth enters one month of a span.
 func (b *books) markMonth(id core.LicenseID, m billing.Month, span *license.Span) {
-	supply := billing.Supply{License: id, Month: m, Overage: span.Overage, Of: billing.Month(span.Of)}
+	supply := supplyOf(id, m, span)
+	term := billing.Term{License: id, From: supply.Term}
+	if b.Fees[term] == nil {
+		b.Fees[term], b.Amounts[term] = make(map[billing.Month]billing.Mark), make(map[billing.Month]billing.Amount)
+		if term.From != 0 {
+			b.Terms[id] = append(b.Terms[id], term.From)
+		}
+	}
 	source := billing.Source{Mark: billing.MarkBilled, Voided: span.Void}
 	switch {
 	case !span.Void:
@@ -119,7 +134,7 @@ func (b *books) markMonth(id core.LicenseID, m billing.Month, span *license.Span
 	}
 	switch {
 	case span.Prepaid:
-		billed, known := b.Amounts[id][m], b.Sources[supply]
+		billed, known := b.Amounts[term][m], b.Sources[supply]
 		if span.Void && billed.Mark == 0 { // the first void one decides: later ones have only corrected it
 			billed.Mark, known.Void = source.Mark, source.Void
 		}
@@ -139,17 +154,17 @@ func (b *books) markMonth(id core.LicenseID, m billing.Month, span *license.Span
 				known.Invoice = ""
 			}
 		}
-		b.Amounts[id][m], b.Fees[id][m], source = billed, billing.MarkBilled, known
+		b.Amounts[term][m], b.Fees[term][m], source = billed, billing.MarkBilled, known
 	case span.Overage && m != b.month && !b.adjusted[m] && !billing.IsShare(id):
 		return
 	case span.Overage:
 		if m == b.month && span.Of == 0 {
 			b.Overage[id] = source.Mark
 		}
-	case span.Void && b.Fees[id][m] == billing.MarkAgain:
+	case span.Void && b.Fees[term][m] == billing.MarkAgain:
 		return
 	default:
-		b.Fees[id][m] = source.Mark
+		b.Fees[term][m] = source.Mark
 	}
 	b.Sources[supply] = source
 }

@@ -189,7 +189,7 @@ func (p *plan) nameDays(ctx context.Context, v *billing.Invoice) error {
 			continue
 		}
 		var billed []billing.LineItem
-		for _, id := range p.books.fees[billing.Supply{License: l.License, Month: l.Fee}] {
+		for _, id := range p.books.fees[billing.Supply{License: l.License, Term: l.Term, Month: l.Fee}] {
 			if err := p.recall(ctx, id); err != nil {
 				return err
 			}

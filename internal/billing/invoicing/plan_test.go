@@ -434,8 +434,9 @@ func TestBooksOfVoidInvoices(t *testing.T) {
 		got.Sources = nil
 		require.Equal(t, billing.Books{
 			Overage: map[core.LicenseID]billing.Mark{"lic-1": mark},
-			Fees:    map[core.LicenseID]map[billing.Month]billing.Mark{"lic-1": {january - 1: once, january: once, february: mark, april: once}},
-			Amounts: map[core.LicenseID]map[billing.Month]billing.Amount{"lic-1": {april: {Minor: 10, Mark: mark}}},
+			Fees:    map[billing.Term]map[billing.Month]billing.Mark{{License: "lic-1"}: {january - 1: once, january: once, february: mark, april: once}},
+			Amounts: map[billing.Term]map[billing.Month]billing.Amount{{License: "lic-1"}: {april: {Minor: 10, Mark: mark}}},
+			Terms:   map[core.LicenseID][]billing.Day{},
 		}, got.Books)
 	}
 }

@@ -1,0 +1,135 @@
+package billing
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
+)
+
+// Cycles cut a contract into terms. Each is a contract line without Cycles, which is computed and kept in the books
+// like a license of its own. So two terms can bill one month, and neither corrects the other.
+
+// Term names one of a license's terms.
+type Term struct {
+	License core.LicenseID
+	From    Day // that of its CycleStart; zero: the first term
+}
+
+// key returns the name under which the books keep a term.
+func (c *ContractLine) key() Term { return Term{c.License, c.from} }
+
+// supply returns a term's fee of a month.
+func (c *ContractLine) supply(m Month) Supply {
+	return Supply{License: c.License, Term: c.from, Month: m}
+}
+
+// cyclesUpTo returns the Cycles that begin on a day or before.
+func (c *ContractLine) cyclesUpTo(d Day) []CycleStart {
+	n, _ := slices.BinarySearchFunc(c.Cycles, d+1, func(s CycleStart, d Day) int { return cmp.Compare(s.From, d) })
+	return c.Cycles[:n:n]
+}
+
+// begins reports whether one of the later terms begins on a day.
+func (c *ContractLine) begins(d Day) bool {
+	past := c.cyclesUpTo(d)
+	return c.Start < d && d <= c.End && len(past) > 0 && past[len(past)-1].From == d
+}
+
+// term returns the term with a From. One that the contract no longer has covers no day.
+func (c *ContractLine) term(from Day) *ContractLine {
+	if from == 0 && len(c.Cycles) == 0 {
+		return c
+	}
+	t := *c
+	t.Cycles, t.from, t.Start = nil, from, cmp.Or(from, c.Start)
+	past := c.cyclesUpTo(t.Start)
+	if len(past) < len(c.Cycles) {
+		if t.next = c.Cycles[len(past)].From; t.next <= c.End {
+			t.End, t.Renews = t.next-1, false
+		}
+	}
+	if n := len(past); n > 0 && past[n-1].From == from {
+		t.monthDay = past[n-1].MonthDay
+	}
+	if from != 0 && !c.begins(from) {
+		t.Annulled, t.Renews = true, false
+	}
+	return &t
+}
+
+// terms returns the terms that have any of some days, and maybe others, in order.
+func (c *ContractLine) terms(days Range) iter.Seq[*ContractLine] {
+	return func(yield func(*ContractLine) bool) {
+		later := c.cyclesUpTo(min(c.End, days.End))
+		before := len(c.cyclesUpTo(c.Start))
+		begun := min(len(c.cyclesUpTo(days.Start)), len(later))
+		if begun <= before && !yield(c.term(0)) {
+			return
+		}
+		for i := max(before, begun-1); i < len(later); i++ {
+			if !yield(c.term(later[i].From)) {
+				return
+			}
+		}
+	}
+}
+
+// renewed returns the contract as its renewals will leave it, if the next one begins a term by some day.
+// That tells what the month of its end costs.
+func (c *ContractLine) renewed(by Day) *ContractLine {
+	if !c.Renews || c.End >= by || !c.WholeMonths && len(c.Cycles) == 0 {
+		return c
+	}
+	then, last := *c, Day(0)
+	if then.Cycles = c.cyclesUpTo(c.End); len(then.Cycles) > len(c.cyclesUpTo(c.Start)) {
+		last = then.Cycles[len(then.Cycles)-1].From
+	}
+	then.Cycles = append(then.Cycles, CycleStart{c.End + 1, int(c.term(last).firstOfMonths())})
+	then.End, then.Renews = c.expected().End, false
+	return &then
+}
+
+// firstOfMonths returns the day of the month on which a term's months begin with CycleFromDay.
+func (c *ContractLine) firstOfMonths() Day {
+	m := c.Start.Month()
+	day := c.Start - m.First() + 1
+	if Day(c.monthDay) > day && c.Start == m.Last() {
+		return Day(c.monthDay)
+	}
+	return day
+}
+
+// feeDays returns the days that a term's fee of a month is for.
+func (c *ContractLine) feeDays(m Month) Range {
+	if !c.CycleFromDay {
+		return m.Days()
+	}
+	day := c.firstOfMonths()
+	first := func(m Month) Day {
+		d, last := m.First()+day-1, m.Last()
+		if c.WholeMonths && d > last && c.End == last && c.Start < last {
+			return last + 1
+		}
+		return min(d, last)
+	}
+	return Range{first(m), first(m+1) - 1}
+}
+
+// feeMonth returns the month whose fee is for a day of a term.
+func (c *ContractLine) feeMonth(d Day) Month {
+	if d < c.feeDays(d.Month()).Start {
+		return d.Month() - 1
+	}
+	return d.Month()
+}
+
+// ownDays returns the feeDays of a month without those that it shares with other terms.
+func (c *ContractLine) ownDays(m Month) Range {
+	all := c.feeDays(m)
+	if own := all.intersect(Range{c.from, cmp.Or(c.next, lastDay+1) - 1}); own.Count() > 0 {
+		return own
+	}
+	return all
+}
