@@ -70,7 +70,7 @@ func CommitFeeTotal(c *ContractLine, within Range) (int64, error) {
 
 func commitFeeTotal(c *ContractLine, within Range) (total int64, err error) {
 	const longestMonth = 31
-	if c = c.renewed(within.End + longestMonth); len(c.Cycles) == 0 {
+	if c = c.inTerms().renewed(within.End + longestMonth); len(c.Cycles) == 0 {
 		return addTermFees(0, c, within)
 	}
 	for t := range c.terms(Range{within.Start - longestMonth, within.End}) {
@@ -119,12 +119,12 @@ func (c *ContractLine) In(within Range) bool {
 }
 
 // closing returns the month whose invoice bills the fee of a covered month. Cycles are
-// counted from the month in which the term begins, and each is billed in the month
-// of its last day. The term's end or a revocation closes the current cycle early, so that no
+// counted from the month in which the contract or one of its Cycles begins, and each is billed in the month
+// of its last day. The next of those, the end or a revocation closes the current cycle early, so that no
 // fee stays unbilled. Quarters are therefore the contract's, not the calendar's: a
 // contract that starts on 15 February is billed for February to April in April.
 func (c *ContractLine) closing(m Month) Month {
-	return min(c.feeDays(c.opening(m)+c.Cycle.months()-1).End, c.covered().End).Month()
+	return min(c.feeDays(c.opening(m)+c.Cycle.months()-1).End, c.cyclesAround(m).End, c.covered().End).Month()
 }
 
 // Due returns a term's months whose commit fee is billed with the invoice of period, in order.

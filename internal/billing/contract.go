@@ -95,6 +95,7 @@ type ContractLine struct {
 	// Of a term: its From and MonthDay, and the next one's From. Zero: none.
 	from, next Day
 	monthDay   int
+	allCycles  []CycleStart // see inTerms
 }
 
 // CycleStart is a day from which a contract is billed like a successor on equal terms.

@@ -177,6 +177,7 @@ func (d *draft) account() customer {
 }
 
 func (ds *drafts) addCommit(period Month, c *ContractLine, books *Books) error {
+	c = c.inTerms()
 	for t := range c.terms(Range{c.Start, c.End}) {
 		for _, m := range books.feeMonths(t, period) {
 			if err := ds.addFees(period, t, m, books); err != nil {

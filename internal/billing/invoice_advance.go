@@ -1,7 +1,9 @@
 package billing
 
 // opening returns the first month of the cycle that a covered month belongs to.
-func (c *ContractLine) opening(m Month) Month { return m - (m-c.Start.Month())%c.Cycle.months() }
+func (c *ContractLine) opening(m Month) Month {
+	return m - (m-c.cyclesAround(m).Start.Month())%c.Cycle.months()
+}
 
 // current reports whether a run is of the latest month, and not an earlier one that is run again.
 func (b *Books) current(period Month) bool { return period >= b.Through && period+1 >= b.From }

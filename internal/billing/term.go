@@ -8,8 +8,9 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// Cycles cut a contract into terms. Each is a contract line without Cycles, which is computed and kept in the books
-// like a license of its own. So two terms can bill one month, and neither corrects the other.
+// Cycles that begin within a month of the fee cut a contract into terms. Each is a contract line without Cycles, which is
+// computed and kept in the books like a license of its own. So two terms can bill one month, and neither corrects the other.
+// The other Cycles only move the day of an invoice. The books don't know them, so they can be forgotten.
 
 // Term names one of a license's terms.
 type Term struct {
@@ -25,26 +26,41 @@ func (c *ContractLine) supply(m Month) Supply {
 	return Supply{License: c.License, Term: c.from, Month: m}
 }
 
-// cyclesUpTo returns the Cycles that begin on a day or before.
-func (c *ContractLine) cyclesUpTo(d Day) []CycleStart {
-	n, _ := slices.BinarySearchFunc(c.Cycles, d+1, func(s CycleStart, d Day) int { return cmp.Compare(s.From, d) })
-	return c.Cycles[:n:n]
+// inTerms returns the contract with only those Cycles that begin a term.
+func (c *ContractLine) inTerms() *ContractLine {
+	if len(c.Cycles) == 0 {
+		return c
+	}
+	kept, running := *c, ContractLine{Start: c.Start, CycleFromDay: c.CycleFromDay}
+	kept.Cycles, kept.allCycles = nil, c.Cycles
+	for _, s := range c.Cycles[len(upTo(c.Cycles, c.Start)):] {
+		if running.feeDays(s.From.Month()).Start != s.From {
+			kept.Cycles, running.Start, running.monthDay = append(kept.Cycles, s), s.From, s.MonthDay
+		}
+	}
+	return &kept
+}
+
+// upTo returns the cycles that begin on a day or before.
+func upTo(cycles []CycleStart, d Day) []CycleStart {
+	n, _ := slices.BinarySearchFunc(cycles, d+1, func(s CycleStart, d Day) int { return cmp.Compare(s.From, d) })
+	return cycles[:n:n]
 }
 
 // begins reports whether one of the later terms begins on a day.
 func (c *ContractLine) begins(d Day) bool {
-	past := c.cyclesUpTo(d)
-	return c.Start < d && d <= c.End && len(past) > 0 && past[len(past)-1].From == d
+	past := upTo(c.Cycles, d)
+	return d <= c.End && len(past) > 0 && past[len(past)-1].From == d
 }
 
-// term returns the term with a From. One that the contract no longer has covers no day.
+// term returns one of the terms of a contract inTerms. One that it no longer has covers no day.
 func (c *ContractLine) term(from Day) *ContractLine {
 	if from == 0 && len(c.Cycles) == 0 {
 		return c
 	}
 	t := *c
 	t.Cycles, t.from, t.Start = nil, from, cmp.Or(from, c.Start)
-	past := c.cyclesUpTo(t.Start)
+	past := upTo(c.Cycles, t.Start)
 	if len(past) < len(c.Cycles) {
 		if t.next = c.Cycles[len(past)].From; t.next <= c.End {
 			t.End, t.Renews = t.next-1, false
@@ -59,16 +75,15 @@ func (c *ContractLine) term(from Day) *ContractLine {
 	return &t
 }
 
-// terms returns the terms that have any of some days, and maybe others, in order.
+// terms returns those terms of a contract inTerms that have any of some days, and maybe the one before, in order.
 func (c *ContractLine) terms(days Range) iter.Seq[*ContractLine] {
 	return func(yield func(*ContractLine) bool) {
-		later := c.cyclesUpTo(min(c.End, days.End))
-		before := len(c.cyclesUpTo(c.Start))
-		begun := min(len(c.cyclesUpTo(days.Start)), len(later))
-		if begun <= before && !yield(c.term(0)) {
+		later := upTo(c.Cycles, min(c.End, days.End))
+		begun := min(len(upTo(c.Cycles, days.Start)), len(later))
+		if begun == 0 && !yield(c.term(0)) {
 			return
 		}
-		for i := max(before, begun-1); i < len(later); i++ {
+		for i := max(0, begun-1); i < len(later); i++ {
 			if !yield(c.term(later[i].From)) {
 				return
 			}
@@ -76,19 +91,19 @@ func (c *ContractLine) terms(days Range) iter.Seq[*ContractLine] {
 	}
 }
 
-// renewed returns the contract as its renewals will leave it, if the next one begins a term by some day.
+// renewed returns a contract inTerms as its renewals will leave it, if the next one begins a term by some day.
 // That tells what the month of its end costs.
 func (c *ContractLine) renewed(by Day) *ContractLine {
-	if !c.Renews || c.End >= by || !c.WholeMonths && len(c.Cycles) == 0 {
+	if !c.Renews || c.End >= by || !c.WholeMonths && len(c.allCycles) == 0 {
 		return c
 	}
 	then, last := *c, Day(0)
-	if then.Cycles = c.cyclesUpTo(c.End); len(then.Cycles) > len(c.cyclesUpTo(c.Start)) {
+	if then.Cycles = upTo(c.Cycles, c.End); len(then.Cycles) > 0 {
 		last = then.Cycles[len(then.Cycles)-1].From
 	}
 	then.Cycles = append(then.Cycles, CycleStart{c.End + 1, int(c.term(last).firstOfMonths())})
 	then.End, then.Renews = c.expected().End, false
-	return &then
+	return then.inTerms()
 }
 
 // firstOfMonths returns the day of the month on which a term's months begin with CycleFromDay.
@@ -99,6 +114,22 @@ func (c *ContractLine) firstOfMonths() Day {
 		return Day(c.monthDay)
 	}
 	return day
+}
+
+// cyclesAround returns the days around a term's month in which billing cycles are counted from one day.
+func (c *ContractLine) cyclesAround(m Month) Range {
+	r := Range{c.Start, lastDay}
+	if len(c.allCycles) == 0 {
+		return r
+	}
+	n := len(upTo(c.allCycles, max(c.Start, c.feeDays(m).Start)))
+	if n > 0 {
+		r.Start = max(r.Start, c.allCycles[n-1].From)
+	}
+	if n < len(c.allCycles) {
+		r.End = c.allCycles[n].From - 1
+	}
+	return r
 }
 
 // feeDays returns the days that a term's fee of a month is for.

@@ -192,6 +192,29 @@ func TestRefusedRenewalIsCreditedOnItsOwnInvoice(t *testing.T) {
 	}
 }
 
+// TestRenewalOnACyclesFirstDayMayBeForgotten lists only the latest renewal of a monthly contract.
+func TestRenewalOnACyclesFirstDayMayBeForgotten(t *testing.T) {
+	c, r := priced(t, "lic", 900_00, "2028-01-31", "2028-02-28"), newRuns(month(t, "2028-01"), true)
+	r.next(t, *c)
+	for _, end := range []string{"2028-03-30", "2028-04-29", "2028-05-30"} {
+		days := Range{c.End + 1, day(t, end)}
+		c.Cycles, c.End = []CycleStart{{days.Start, 31}}, days.End
+		lines := r.next(t, *c)
+		require.Len(t, lines, 1, end)
+		require.Equal(t, []any{days, int64(900_00)}, []any{lines[0].Days, lines[0].Amount})
+	}
+}
+
+// TestAnotherBillingCycleCorrectsNothing makes a contract monthly whose renewal was billed for a year.
+func TestAnotherBillingCycleCorrectsNothing(t *testing.T) {
+	c, r := priced(t, "lic", 900_00, "2028-01-01", "2029-01-31"), newRuns(month(t, "2027-12"), true)
+	c.Cycle, c.Cycles = CycleYearly, []CycleStart{{day(t, "2028-02-01"), 1}}
+	require.Len(t, r.next(t, *c), 1)
+	require.Len(t, r.next(t, *c), 12)
+	c.Cycle = CycleMonthly
+	require.Empty(t, r.next(t, *c))
+}
+
 // apart returns a license for each term.
 func apart(c *ContractLine) (all []ContractLine) {
 	starts := append([]CycleStart{{From: c.Start}}, c.Cycles...)
@@ -219,8 +242,12 @@ func TestTermsBillWhatSeparateLicensesDo(t *testing.T) {
 			c.BilledUntil = anyDay.Draw(t, "until")
 		}
 		for at := c.Start; at < c.End && len(c.Cycles) < 6; {
-			at += Day(rapid.Int32Range(1, 400).Draw(t, "term"))
-			c.Cycles = append(c.Cycles, startOn(c, at))
+			if at += Day(rapid.Int32Range(1, 400).Draw(t, "term")); rapid.Bool().Draw(t, "on the first") {
+				at = (at.Month() + 1).First()
+			}
+			if at != at.Month().Last() { // whose MonthDay may be one that no license begins on
+				c.Cycles = append(c.Cycles, startOn(c, at))
+			}
 		}
 		inAdvance, first, last := rapid.Bool().Draw(t, "in advance"), c.Start.Month()-1, c.End.Month()+1
 		whole, cut, changes := newRuns(first, inAdvance), newRuns(first, inAdvance), anyDay.Draw(t, "changes").Month()
