@@ -36,6 +36,7 @@ type (
 		Start       *string         `json:"start_date"`
 		End         json.RawMessage `json:"end_date"` // null: none
 		AutoRenew   *bool           `json:"auto_renew"`
+		Renewal     *core.Renewal   `json:"renewal"` // as replies have it; it is an answer, and changes nothing
 		Cycle       *string         `json:"billing_cycle"`
 		CycleStart  *string         `json:"cycle_start"`
 		BilledUntil json.RawMessage `json:"billed_until"` // null: none

@@ -161,7 +161,7 @@ func waitsFor(r *directory.LicenseResult) waitReason {
 // statusAt returns a license's state. The directory ends a contract within seconds of its end, so
 // one that had ended before it was generated, as in an import from a CRM, is over already.
 func statusAt(l *directory.License, nowMillis int64) core.LicenseStatus {
-	over := l.Terms.EndMillis != 0 && l.Terms.EndMillis <= nowMillis && !l.Terms.AutoRenew
+	over := l.Terms.EndMillis != 0 && l.Terms.EndMillis <= nowMillis && !l.Renews()
 	if over && l.Status != core.LicenseRevoked {
 		return core.LicenseExpired
 	}

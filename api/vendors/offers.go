@@ -35,7 +35,7 @@ func offersOf(licenses []*directory.License, now int64) ([]byte, error) {
 			Product: l.ProductName, Versions: t.Constraint, AddOn: t.AddOn, Units: slices.ContainsFunc(licenses, weighs),
 			CommitQty: t.CommitQty, OverageQty: core.Entitlement{Total: t.Total, CommitQty: t.CommitQty, MaxOverage: t.MaxOverage}.OverageCapacity(),
 			Currency: t.Currency, CommitFee: wire.MoneyText(t.CommitFeeMinor, t.Currency), UseFee: wire.MoneyText(t.OverageFeeMinor, t.Currency), TermFee: *termFee,
-			FirstDay: text(wire.DateText(t.StartMillis)), LastDay: text(wire.LastDayText(t.EndMillis)), Renews: t.AutoRenew, Cycle: t.Cycle, BilledUntil: text(wire.LastDayText(t.BilledMillis)),
+			FirstDay: text(wire.DateText(t.StartMillis)), LastDay: text(wire.LastDayText(t.EndMillis)), Renews: l.Renews(), Cycle: t.Cycle, BilledUntil: text(wire.LastDayText(t.BilledMillis)),
 			Meter: s.Metering.Unit, FreeMinutes: s.Metering.FreeMinutes, IncludedUses: s.Metering.IncludedUses,
 			Share: s.Share, Linger: s.LingerSeconds, BorrowDays: s.BorrowDays, NamedUsers: s.NamedUsers, NamedDays: s.NamedChangeDays,
 			Weights: abridged(strings.NewReplacer(" \n", ", ", "\n", ", ").Replace(strings.TrimSpace(string(s.Weights)))), Attributes: abridged(s.Attributes),

@@ -88,7 +88,7 @@ func claims(c *edge.Call, l *directory.License) packageClaims {
 		Entitlement: packageEntitlement{l.Terms.Total, l.Terms.CommitQty, l.Terms.MaxOverage, terms.SeatTerms, terms.Weights, terms.Attributes},
 		Contract:    shown.Contract,
 	}
-	if !l.Terms.AutoRenew {
+	if claims.Contract.Renewal = nil; !l.Renews() {
 		claims.Expires = l.Terms.EndMillis / 1000
 	}
 	return claims

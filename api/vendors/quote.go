@@ -10,6 +10,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/api/body"
 	"github.com/cloudlicenses/cloudlicenses/api/edge"
 	"github.com/cloudlicenses/cloudlicenses/api/wire"
+	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/internal/billing"
 	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
@@ -49,6 +50,7 @@ func quotedContract(c *edge.Call) (line billing.ContractLine, invalid []body.Fie
 	return billing.ContractLine{
 		License: "quote", Vendor: c.Vendor, Tenant: "quote", Product: "quote", Currency: currency, Start: start, End: end, Cycle: billing.Cycle(cycle),
 		Prices: []billing.Price{{From: start, CommitFeeMonthly: fee.Minor}}, CycleFromDay: from == wire.CycleFromDay, BilledUntil: billed,
+		WholeMonths: c.Shard.Format() >= directory.OutlookFormat,
 	}, invalid
 }
 

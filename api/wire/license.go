@@ -5,6 +5,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing/deal"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -138,6 +139,7 @@ type ShownContract struct {
 	Start       *string           `json:"start_date"`
 	End         *string           `json:"end_date"`
 	AutoRenew   bool              `json:"auto_renew"`
+	Renewal     *core.Renewal     `json:"renewal,omitempty"`
 	Cycle       core.BillingCycle `json:"billing_cycle"`
 	CycleStart  string            `json:"cycle_start,omitempty"`
 	BilledUntil *string           `json:"billed_until,omitempty"`
@@ -177,7 +179,7 @@ func ShowOffer(l *directory.License, now int64) ShownOffer {
 	shown := ShownOffer{
 		l.ID, LicensedProduct{ID: l.ProductID, Name: l.ProductName},
 		shownEntitlement{t.Total, t.CommitQty, t.MaxOverage, *ShowPricing(&t.Terms, &t.Former, now).With(t.Raise), ShowSeatTerms(&t.Seats)},
-		ShownContract{DateText(t.StartMillis), LastDayText(t.EndMillis), t.AutoRenew, t.Cycle, "", LastDayText(t.BilledMillis)}, t.AddOn,
+		ShownContract{DateText(t.StartMillis), LastDayText(t.EndMillis), t.AutoRenew, deal.Renewal(l), t.Cycle, "", LastDayText(t.BilledMillis)}, t.AddOn,
 	}
 	if t.Constraint != "" {
 		shown.Product.Version = &t.Constraint

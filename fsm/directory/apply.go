@@ -41,7 +41,11 @@ func handle[P, R any, PM fsm.Message[P], RM fsm.Result[R]](c Command[P, R], appl
 		if err := decode(payload, command); err != nil {
 			return nil, err
 		}
-		return func(s *state) msgp.Marshaler { return apply(s, command) }, nil
+		return func(s *state) msgp.Marshaler {
+			result := apply(s, command)
+			s.review(result)
+			return result
+		}, nil
 	}
 }
 

@@ -2343,10 +2343,52 @@ func (z *CustomerResult) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z Cycle) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 2
+	o = append(o, 0x92)
+	o = msgp.AppendInt64(o, z.FromMillis)
+	o = msgp.AppendInt64(o, z.MonthDay)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Cycle) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 2 {
+		err = msgp.ArrayError{Wanted: 2, Got: zb0001}
+		return
+	}
+	z.FromMillis, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "FromMillis")
+		return
+	}
+	z.MonthDay, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "MonthDay")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z Cycle) Msgsize() (s int) {
+	s = 1 + msgp.Int64Size + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *Deal) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 23
-	o = append(o, 0xdc, 0x0, 0x17)
+	// array header, size 26
+	o = append(o, 0xdc, 0x0, 0x1a)
 	o, err = z.Agreed.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "Agreed")
@@ -2404,6 +2446,15 @@ func (z *Deal) MarshalMsg(b []byte) (o []byte, err error) {
 		}
 	}
 	o = msgp.AppendInt64(o, z.AnnouncedMillis)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Cycles)))
+	for za0003 := range z.Cycles {
+		// array header, size 2
+		o = append(o, 0x92)
+		o = msgp.AppendInt64(o, z.Cycles[za0003].FromMillis)
+		o = msgp.AppendInt64(o, z.Cycles[za0003].MonthDay)
+	}
+	o = msgp.AppendBool(o, z.WholeMonths)
+	o = msgp.AppendInt64(o, z.TookOverMillis)
 	return
 }
 
@@ -2664,6 +2715,62 @@ func (z *Deal) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		var zb0006 uint32
+		zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Cycles")
+			return
+		}
+		if zb0006 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
+			return
+		}
+		if cap(z.Cycles) >= int(zb0006) {
+			z.Cycles = (z.Cycles)[:zb0006]
+		} else {
+			z.Cycles = make([]Cycle, zb0006)
+		}
+		for za0003 := range z.Cycles {
+			var zb0007 uint32
+			zb0007, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Cycles", za0003)
+				return
+			}
+			if zb0007 != 2 {
+				err = msgp.ArrayError{Wanted: 2, Got: zb0007}
+				return
+			}
+			z.Cycles[za0003].FromMillis, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Cycles", za0003, "FromMillis")
+				return
+			}
+			z.Cycles[za0003].MonthDay, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Cycles", za0003, "MonthDay")
+				return
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.WholeMonths, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "WholeMonths")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.TookOverMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "TookOverMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2697,7 +2804,7 @@ func (z *Deal) Msgsize() (s int) {
 	for za0002 := range z.Billed {
 		s += z.Billed[za0002].Msgsize()
 	}
-	s += msgp.Int64Size
+	s += msgp.Int64Size + msgp.ArrayHeaderSize + (len(z.Cycles) * (21 + msgp.Int64Size + msgp.Int64Size)) + msgp.BoolSize + msgp.Int64Size
 	return
 }
 
@@ -4428,8 +4535,8 @@ func (z Lead) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *License) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 29
-	o = append(o, 0xdc, 0x0, 0x1d)
+	// array header, size 30
+	o = append(o, 0xdc, 0x0, 0x1e)
 	o = msgp.AppendString(o, string(z.ID))
 	o = msgp.AppendString(o, string(z.VendorID))
 	o = msgp.AppendString(o, string(z.TenantID))
@@ -4483,6 +4590,11 @@ func (z *License) MarshalMsg(b []byte) (o []byte, err error) {
 	o, err = z.Deal.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "Deal")
+		return
+	}
+	o, err = z.Outlook.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Outlook")
 		return
 	}
 	return
@@ -4802,6 +4914,14 @@ func (z *License) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		bts, err = z.Outlook.UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Outlook")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -4830,7 +4950,7 @@ func (z *License) Msgsize() (s int) {
 	for za0004 := range z.Ended {
 		s += msgp.StringPrefixSize + len(string(z.Ended[za0004]))
 	}
-	s += msgp.BoolSize + z.Deal.Msgsize()
+	s += msgp.BoolSize + z.Deal.Msgsize() + z.Outlook.Msgsize()
 	return
 }
 
@@ -4973,8 +5093,8 @@ func (z *LicensePage) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *LicenseResult) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 10
-	o = append(o, 0x9a)
+	// array header, size 11
+	o = append(o, 0x9b)
 	o = msgp.AppendString(o, string(z.Code))
 	o = msgp.AppendString(o, z.Detail)
 	o, err = z.License.MarshalMsg(o)
@@ -4989,6 +5109,10 @@ func (z *LicenseResult) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendBool(o, z.Asked)
 	o = msgp.AppendString(o, z.VendorDomain)
 	o = msgp.AppendString(o, z.TenantDomain)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Revised)))
+	for za0001 := range z.Revised {
+		o = msgp.AppendString(o, string(z.Revised[za0001]))
+	}
 	return
 }
 
@@ -5089,6 +5213,35 @@ func (z *LicenseResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		var zb0004 uint32
+		zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Revised")
+			return
+		}
+		if zb0004 > uint32(len(bts)) {
+			err = msgp.ErrShortBytes
+			return
+		}
+		if cap(z.Revised) >= int(zb0004) {
+			z.Revised = (z.Revised)[:zb0004]
+		} else {
+			z.Revised = make([]core.LicenseID, zb0004)
+		}
+		for za0001 := range z.Revised {
+			{
+				var zb0005 string
+				zb0005, bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Revised", za0001)
+					return
+				}
+				z.Revised[za0001] = core.LicenseID(zb0005)
+			}
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -5103,7 +5256,10 @@ func (z *LicenseResult) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *LicenseResult) Msgsize() (s int) {
-	s = 1 + msgp.StringPrefixSize + len(string(z.Code)) + msgp.StringPrefixSize + len(z.Detail) + z.License.Msgsize() + msgp.StringPrefixSize + len(string(z.Other)) + msgp.BoolSize + msgp.StringPrefixSize + len(z.VendorName) + msgp.BoolSize + msgp.BoolSize + msgp.StringPrefixSize + len(z.VendorDomain) + msgp.StringPrefixSize + len(z.TenantDomain)
+	s = 1 + msgp.StringPrefixSize + len(string(z.Code)) + msgp.StringPrefixSize + len(z.Detail) + z.License.Msgsize() + msgp.StringPrefixSize + len(string(z.Other)) + msgp.BoolSize + msgp.StringPrefixSize + len(z.VendorName) + msgp.BoolSize + msgp.BoolSize + msgp.StringPrefixSize + len(z.VendorDomain) + msgp.StringPrefixSize + len(z.TenantDomain) + msgp.ArrayHeaderSize
+	for za0001 := range z.Revised {
+		s += msgp.StringPrefixSize + len(string(z.Revised[za0001]))
+	}
 	return
 }
 
@@ -6797,6 +6953,85 @@ func (z *OpenIDLogIn) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *OpenIDLogIn) Msgsize() (s int) {
 	s = 1 + msgp.StringPrefixSize + len(z.Name) + msgp.ArrayHeaderSize + (32 * (msgp.ByteSize)) + z.Session.Msgsize()
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *Outlook) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 4
+	o = append(o, 0x94)
+	o = msgp.AppendString(o, string(z.Lapse))
+	o = msgp.AppendInt64(o, z.EndMillis)
+	o = msgp.AppendInt64(o, z.MaxMillis)
+	o = msgp.AppendString(o, string(z.Other))
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Outlook) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Lapse")
+				return
+			}
+			z.Lapse = core.Lapse(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.EndMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "EndMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.MaxMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "MaxMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0003 string
+			zb0003, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Other")
+				return
+			}
+			z.Other = core.LicenseID(zb0003)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *Outlook) Msgsize() (s int) {
+	s = 1 + msgp.StringPrefixSize + len(string(z.Lapse)) + msgp.Int64Size + msgp.Int64Size + msgp.StringPrefixSize + len(string(z.Other))
 	return
 }
 

@@ -51,19 +51,19 @@ func (l *License) StopWaiting() {
 }
 
 // SetLengthFrom makes the time from a midnight to the contract's end the length of its renewals.
-func (l *License) SetLengthFrom(millis int64) {
+func (l *License) SetLengthFrom(millis int64, f fsm.Format) {
 	l.TermMonths, l.TermDays = term(millis, l.Terms.EndMillis)
+	if months := monthsToShortEnd(millis, l.Terms.EndMillis); months > 0 && f >= OutlookFormat {
+		l.TermMonths, l.TermDays = months, 0
+	}
 }
-
-// PeriodEnd returns the first moment after the contract's period of so many months that a time is in.
-func (l *License) PeriodEnd(months, at int64) int64 { return periodEnd(&l.Terms, months, at) }
 
 // BoundUntil returns the end of the term that binds the tenant at a time, unless the contract ends earlier.
 func (l *License) BoundUntil(at int64) int64 {
 	if bound := cmp.Or(l.Deal.BoundMillis, l.Terms.EndMillis); bound > at {
 		return bound
 	}
-	return periodEnd(&l.Terms, l.Terms.Cycle.Months(), at)
+	return l.CycleEnd(at)
 }
 
 // Leave records what a tenant owes that ends its access at atMillis, as it asked to at askedMillis: the rest of the

@@ -113,6 +113,13 @@ type Deal struct {
 	Billed []Price `since:"4"`
 	// AnnouncedMillis is when the latest automatic renewal begins that the tenant has been told of.
 	AnnouncedMillis int64 `since:"5"`
+	// Cycles are the later days from which billing cycles are counted anew, in order: renewals, and a trial's first price.
+	Cycles []Cycle `since:"6"`
+	// WholeMonths means that a term which ends with a month too short for its first day costs whole months. Earlier
+	// formats have sold a day more.
+	WholeMonths bool `since:"6"`
+	// TookOverMillis is when it ended the renewal that had bridged its first days.
+	TookOverMillis int64 `since:"6"`
 }
 
 // Item is something that the tenant did not ask for, and can refuse for a time.

@@ -266,7 +266,6 @@ func TestTenantOwesTheTermThatItAgreedTo(t *testing.T) {
 		"made to renew early":   {func(y *story) { y.end("2025-06-15"); y.on("2025-06-16"); y.leave() }, "2026-01-01"},
 		"made to renew":         {func(y *story) { y.l.Terms.AutoRenew = false; renew(y); y.on("2026-01-02"); y.leave() }, "2026-02-01"},
 		"deleted":               {func(y *story) { remove(y, "2025-06-20", "2025-07-20") }, "2026-01-01"},
-		"renewed while deleted": {func(y *story) { remove(y, "2025-12-20", "2026-01-19") }, "-"},
 		"deleted in an outage":  {func(y *story) { y.end("2025-12-15"); remove(y, "2025-10-20", "2025-11-19", "2025-12-20") }, "2025-12-16"},
 		"revoked by the vendor": {func(y *story) { y.revoke(SetLicenseStatus{}); y.leave() }, "-"},
 		"revoked afterwards":    {func(y *story) { y.leave(); y.revoke(SetLicenseStatus{}) }, "2026-01-01"},

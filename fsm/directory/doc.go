@@ -16,6 +16,7 @@ package directory
 //msgp:shim core.Code as:string using:string/core.Code mode:cast
 //msgp:shim core.EventKind as:string using:string/core.EventKind mode:cast
 //msgp:shim core.ItemKind as:string using:string/core.ItemKind mode:cast
+//msgp:shim core.Lapse as:string using:string/core.Lapse mode:cast
 //msgp:shim core.LicenseID as:string using:string/core.LicenseID mode:cast
 //msgp:shim core.LicenseStatus as:string using:string/core.LicenseStatus mode:cast
 //msgp:shim core.Plan as:string using:string/core.Plan mode:cast

@@ -99,7 +99,7 @@ func (s *state) refuseAmendment(l *License, terms *license.Contract) *LicenseRes
 	if ends && terms.EndMillis <= s.meta.ClockMillis && s.out.Format() >= 2 { // those days may be invoiced
 		return refuseLicense(core.InvalidField, core.WhyEndPassed.In("contract/end_date"))
 	}
-	if other := s.licenses.beside(l).Holder(l, terms); other != nil {
+	if other := s.licenses.beside(l).Holder(l, terms, s.out.Format()); other != nil {
 		return refuseOverlap(other)
 	}
 	if refusal := s.refuseBeside(s.licenses.beside(l), l, terms); refusal != nil {
@@ -182,10 +182,10 @@ func (s *state) hold(l *License, paid Paid) {
 	if l.agreedAt(now).CommitFeeMinor > 0 {
 		until = max(until, t.BilledMillis)
 		if paid.InAdvance && t.StartMillis <= now {
-			until = max(until, periodEnd(t, t.Cycle.Months(), now))
+			until = max(until, firstCycle(t).periodEnd(t.Cycle.Months(), now))
 		}
 		if paid.BilledMillis != 0 {
-			until = max(until, periodEnd(t, 1, paid.BilledMillis-1))
+			until = max(until, firstCycle(t).periodEnd(1, paid.BilledMillis-1))
 		}
 	}
 	l.Deal.HeldMillis = max(l.Deal.HeldMillis, min(until, cmp.Or(t.EndMillis, until)))

@@ -89,6 +89,7 @@ func handOver(s *state, from linkKey, to core.TenantID) {
 		l.Terms.AutoRenew = l.Terms.AutoRenew && !s.superseded(l, &l.Terms)
 		s.put(keyLicense(l.ID), l)
 	}
+	s.touch(moved...)
 	s.withdraw(from.tenant, from.vendor)
 }
 

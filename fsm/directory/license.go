@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -162,64 +162,25 @@ func (s *state) refuseTenantOf(id core.TenantID, vendor core.VendorID) *LicenseR
 func (s *state) newLicense(v *Vendor, c *GenerateLicense) *License {
 	year := int64(time.UnixMilli(c.Terms.StartMillis).UTC().Year())
 	prefix, number := s.draw(v, c.TenantID, year, 1)
-	l := c.License(s.meta.ClockMillis)
+	l := c.License(s.meta.ClockMillis, s.out.Format())
 	l.ID = core.LicenseID(fmt.Sprintf("%s%03d", prefix, number))
 	return l
 }
 
 // License returns the license that the command makes at a time, without an id.
-func (c *GenerateLicense) License(now int64) *License {
+func (c *GenerateLicense) License(now int64, f fsm.Format) *License {
 	l := &License{
 		VendorID: c.VendorID, TenantID: c.TenantID, OpportunityID: c.OpportunityID, ProductID: c.ProductID, ProductName: c.ProductName,
 		CRMAccount: c.CRMAccount, Company: c.Company, RequestHash: c.RequestHash, Terms: c.Terms,
 		Status: core.LicenseGenerated, Fresh: true, Notice: c.Notice, NoticeKey: c.NoticeKey, CreatedMillis: now,
 	}
 	l.SetPrice(c.Terms.StartMillis, PriceOf(&c.Terms.Terms))
-	l.SetLengthFrom(c.Terms.StartMillis)
+	l.SetLengthFrom(c.Terms.StartMillis, f)
 	if c.Decision != nil {
 		l.Deal = c.Decision.Deal
 	}
+	l.Deal.WholeMonths = f >= OutlookFormat
 	return l
-}
-
-// supersede turns off the renewal of the licenses that l follows according to terms, since l
-// takes their place. The caller stores l.
-func (s *state) supersede(l *License, terms *license.Contract) {
-	for _, o := range s.licenses.beside(l) {
-		if o != l && o.Terms.AutoRenew && !o.over() && follows(terms, &o.Terms) {
-			s.changeLicense(o, func() {
-				o.Terms.AutoRenew = false
-				o.revise()
-			})
-			l.Ended = append(l.Ended, o.ID)
-		}
-	}
-}
-
-// restoreRenewal turns renewal back on for the licenses for which l had turned it off, unless
-// another license follows them.
-func (s *state) restoreRenewal(l *License) {
-	for _, id := range l.Ended {
-		o := s.licenses.byID[id]
-		if o == nil || o.over() || o.Terms.AutoRenew || o.Terms.EndMillis == 0 || s.superseded(o, &o.Terms) {
-			continue
-		}
-		s.changeLicense(o, func() {
-			o.Terms.AutoRenew = true
-			o.revise()
-		})
-	}
-}
-
-// keepEnded makes sure that l's renewal stays off even if a license that follows it is
-// refused: its vendor no longer wants it to renew.
-func (s *state) keepEnded(l *License) {
-	for _, o := range s.licenses.beside(l) {
-		if at := slices.Index(o.Ended, l.ID); at >= 0 {
-			o.Ended = slices.Delete(slices.Clone(o.Ended), at, at+1)
-			s.put(keyLicense(o.ID), o)
-		}
-	}
 }
 
 // revise creates a new revision, if the license's group already knows the license or is about
@@ -230,8 +191,7 @@ func (l *License) revise() {
 	}
 }
 
-// want starts provisioning a license, or makes it wait for its tenant. A license that had been
-// refused takes its predecessors' place again.
+// want starts provisioning a license, or makes it wait for its tenant.
 func (s *state) want(l *License) {
 	if l.Unfit && l.Revision == 0 && s.hasDeals() { // the days on which it waited for room cost nothing
 		l.Deal.AcceptedMillis = max(l.Deal.AcceptedMillis, s.meta.ClockMillis)
@@ -265,7 +225,7 @@ func (s *state) tryUnfit(id core.TenantID) {
 	for _, l := range s.licenses.byTenant[id] {
 		switch {
 		case l.over():
-		case l.Unfit && s.refuseTenantOf(id, l.VendorID) == nil && s.licenses.beside(l).Holder(l, &l.Terms) == nil:
+		case l.Unfit && s.refuseTenantOf(id, l.VendorID) == nil && s.licenses.beside(l).Holder(l, &l.Terms, s.out.Format()) == nil:
 			s.changeLicense(l, func() { s.want(l) })
 		case l.lags() && (!l.Fresh || s.out.Format() >= 4): // in progress; may have been refused for good
 			s.changeLicense(l, l.revise)
@@ -313,8 +273,8 @@ func (s *state) provisionLicense(c *ProvisionLicense) *LicenseResult {
 	if refusal := s.refuseTenantOf(l.TenantID, l.VendorID); refusal != nil {
 		return refusal
 	}
-	// It was refused, and another has been renewed since.
-	if other := s.licenses.beside(l).Holder(l, &l.Terms); other != nil {
+	// It was refused, and another has been extended since.
+	if other := s.licenses.beside(l).Holder(l, &l.Terms, s.out.Format()); other != nil {
 		return refuseOverlap(other)
 	}
 	s.changeLicense(l, func() {
@@ -338,6 +298,9 @@ func (s *state) licenseSynced(c *LicenseSynced) *LicenseResult {
 	}
 	if c.Revision <= l.Synced {
 		return s.licensed(l, false)
+	}
+	if l.Synced == 0 && !l.over() && s.hasOutlooks() {
+		s.endBridges(l)
 	}
 	s.changeLicense(l, func() {
 		l.Synced, l.Fresh = c.Revision, false
@@ -374,6 +337,7 @@ func (s *state) licenseFailed(c *LicenseFailed) *Ack {
 	case c.Revision != l.Revision: // revised since
 	case l.Fresh && (c.Code != core.PlanLimitExceeded || s.out.Format() < 4):
 		s.licenses.remove(l)
+		s.touch(l)
 		s.out.Delete(keyLicense(l.ID))
 		s.restoreRenewal(l)
 		s.releaseCustomer(l.VendorID, l.Account())

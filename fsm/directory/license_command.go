@@ -96,12 +96,13 @@ type License struct {
 	// is none.
 	Before *Amended
 	// Ended lists the licenses whose renewal was turned off by this one's generation or
-	// amendment, as long as the group may still refuse it.
+	// amendment, as long as the group may still refuse it. Only formats up to 5 add to it.
 	Ended []core.LicenseID
 	// Unfit means that the group refused to provision the license because it does not fit the
 	// tenant's plan. It is retried when the plan or the tenant's status changes.
-	Unfit bool
-	Deal  Deal `since:"3"`
+	Unfit   bool
+	Deal    Deal    `since:"3"`
+	Outlook Outlook `since:"6"`
 }
 
 // Paid is what a vendor's books say about the commit fees of a license.
@@ -341,6 +342,8 @@ type LicenseResult struct {
 	// The domains that vendor and tenant have proved; empty: an operator made the account.
 	VendorDomain string `since:"2"`
 	TenantDomain string `since:"2"`
+	// Revised lists other licenses that the command has made renew or lapse, which their group is yet to learn.
+	Revised []core.LicenseID `since:"6"`
 }
 
 // Vendor returns how tenants know the vendor: a name that anybody can choose comes with the domain.

@@ -43,7 +43,9 @@ func (s *state) enterLicenses(c *EnterLicenses) *Ack {
 		if tenant != nil {
 			l.CreatedMillis, l.ProvisionedMillis = tenant.CreatedMillis, tenant.CreatedMillis
 		}
+		l.SetLengthFrom(g.StartMillis, s.out.Format())
 		fresh = append(fresh, l)
+		s.touch(l)
 		s.put(keyLicense(l.ID), l)
 	}
 	s.licenses.add(fresh...)
@@ -58,7 +60,6 @@ func (c *EnterLicenses) Entered(g *license.License) *License {
 		Prices: []Price{{FromMillis: g.StartMillis, CommitFeeMinor: g.CommitFeeMinor, OverageFeeMinor: g.OverageFeeMinor, CommitQty: g.CommitQty}},
 		Status: core.LicenseProvisioned, Revision: 1, Synced: 1,
 	}
-	l.TermMonths, l.TermDays = term(g.StartMillis, g.EndMillis)
 	if c.RemovedMillis != 0 {
 		l.Status, l.RevokedMillis = core.LicenseRevoked, c.RemovedMillis
 	}

@@ -1,7 +1,6 @@
 package directory
 
 import (
-	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
@@ -16,10 +15,6 @@ const (
 	// maxPrices bounds how often a license's price can change.
 	maxPrices = core.MaxPrices
 )
-
-func (s *state) superseded(l *License, terms *license.Contract) bool {
-	return s.licenses.beside(l).Superseded(l, terms)
-}
 
 // setLicenseStatus suspends, resumes or revokes a license. Since format 4 only a tenant's leaving revokes through it.
 func (s *state) setLicenseStatus(c *SetLicenseStatus) *LicenseResult {
@@ -142,31 +137,52 @@ func (s *state) endLicenses(c *EndLicenses) *Ack {
 		if s.removedBefore(l.TenantID, end) {
 			break // that may have ended MaxEndings licenses
 		}
-		next := l.ownRenewal(now)
-		if s.out.Format() >= 5 {
-			next = s.licenses.beside(l).Renewal(l, now)
-		}
-		if l.Terms.AutoRenew {
-			end = next.EndMillis
-		}
-		longer := l.Terms
-		if longer.EndMillis = end; s.licenses.beside(l).Holder(l, &longer) != nil {
-			end = now // the license in the way has taken its place
-		}
-		s.changeLicense(l, func() {
-			if end <= now {
-				l.Status = core.LicenseExpired
-				s.events.queueAbout(core.EventLicenseExpired, l)
-				return
-			}
-			s.events.queueAbout(core.EventLicenseRenewed, l)
-			s.renewDeal(l)
-			l.Terms.EndMillis, l.TermMonths, l.TermDays = end, next.TermMonths, next.TermDays
-			l.revise()
-		})
-		if l.over() {
-			s.releaseCustomer(l.VendorID, l.Account())
+		if s.hasOutlooks() {
+			s.endTerm(l)
+		} else {
+			s.endTermByFlag(l)
 		}
 	}
 	return &Ack{}
+}
+
+// shortTerm is the length below which terms are too many to renew one by one, or to begin a billing cycle each.
+const shortTerm = 28
+
+// endTerm renews a license for one term, or expires it. So terms that are long past end in the order of their days.
+func (s *state) endTerm(l *License) {
+	end, now := l.Terms.EndMillis, s.meta.ClockMillis
+	after, short := end, l.TermMonths == 0 && l.TermDays < shortTerm
+	if short {
+		after = now
+	}
+	outlook, next := s.licenses.beside(l).mains().outlook(l, s.leaves(l.TenantID), after)
+	if outlook.Lapse != "" || !l.Terms.AutoRenew {
+		s.setOutlook(l, outlook)
+		s.expire(l)
+		return
+	}
+	s.changeLicense(l, func() {
+		if !short || next.TermMonths > 0 {
+			l.BeginCycle(end)
+		}
+		if s.renew(l, next); next.EndMillis > now { // or else the next step tells
+			s.events.queueAbout(core.EventLicenseRenewed, l)
+			l.revise()
+		}
+	})
+}
+
+// renew begins a license's next term. The caller stores it.
+func (s *state) renew(l *License, next Renewal) {
+	s.renewDeal(l)
+	l.Terms.EndMillis, l.TermMonths, l.TermDays = next.EndMillis, next.TermMonths, next.TermDays
+}
+
+func (s *state) expire(l *License) {
+	s.changeLicense(l, func() {
+		l.Status = core.LicenseExpired
+		s.events.queueAbout(core.EventLicenseExpired, l)
+	})
+	s.releaseCustomer(l.VendorID, l.Account())
 }

@@ -231,6 +231,7 @@ func (s *state) changeLicense(l *License, change func()) {
 	change()
 	s.licenses.list(l)
 	s.put(keyLicense(l.ID), l)
+	s.touch(l)
 }
 
 // inTheWay returns a license of the same tenant, vendor and product whose contract overlaps

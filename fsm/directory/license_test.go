@@ -51,7 +51,7 @@ func licenseSamples() []licenseSample {
 		{OpInvitationAccept.Op, &AcceptInvitation{LicenseID: "lic-vector-mercedes-2026-001", TenantID: "mercedes"}},
 		{OpLinkTold.Op, &LinkTold{TenantID: "mercedes", VendorID: "vector-de"}},
 		{OpVendorTold.Op, &VendorTold{VendorID: "vector-de", UpTo: 2}},
-		{OpLicensesChange.Op, &ChangeLicenses{Changes: []Change{{License: *sampleGenerate().License(1), Events: []core.EventKind{core.EventLicenseRefused}}}}},
+		{OpLicensesChange.Op, &ChangeLicenses{Changes: []Change{{License: *sampleGenerate().License(1, fsm.LatestFormat), Events: []core.EventKind{core.EventLicenseRefused}}}}},
 	}
 }
 
@@ -123,7 +123,7 @@ func TestLicenseInvariants(t *testing.T) {
 				require.Positive(t, l.Synced, "%+v", l)
 			}
 			if l.Status != core.LicenseRevoked && !l.refused() {
-				require.Nil(t, s.licenses.beside(l).Holder(l, &l.Terms), "%+v", l)
+				require.Nil(t, s.licenses.beside(l).Holder(l, &l.Terms, s.out.Format()), "%+v", l)
 			}
 		}
 		require.LessOrEqual(t, len(s.licenses.unfinished), len(s.licenses.order))

@@ -107,9 +107,13 @@ func (s *state) changeTenant(c *ChangeTenant) *LifeResult {
 		l.Chosen = c.Chosen
 	}
 	l.Revision++
+	left := s.leaves(t.ID)
 	l.Plan, l.Actor, t.Status = plan, c.Actor, status
 	s.putLife(l)
 	s.put(keyTenant(t.ID), t)
+	if s.leaves(t.ID) != left {
+		s.reviewTenant(t.ID)
+	}
 	return &LifeResult{Tenant: *t, Life: *l}
 }
 

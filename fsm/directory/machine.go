@@ -125,8 +125,12 @@ func (m *Machine) Apply(index uint64, stampMillis int64, commands [][]byte, want
 		results = make([][]byte, 0, len(changes))
 	}
 	for i, change := range changes {
+		had := m.state.hasOutlooks()
 		if err := m.store.Raise(formats[i]); err != nil {
 			return nil, err
+		}
+		if m.state.hasOutlooks() && !had {
+			m.state.beginOutlooks()
 		}
 		result := change(m.state)
 		if decidesAccess(fsm.Op(commands[i][0])) {

@@ -2,7 +2,6 @@ package directory
 
 import (
 	"crypto/sha256"
-	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -18,10 +17,7 @@ func overlap(a, b *license.Contract) bool {
 	return !a.AddOn && !b.AddOn && (a.EndMillis == 0 || b.StartMillis < a.EndMillis) && (b.EndMillis == 0 || a.StartMillis < b.EndMillis)
 }
 
-// follows reports whether a contract takes the place of an earlier one. An add-on takes no place, and keeps its own.
-func follows(later, earlier *license.Contract) bool {
-	return !later.AddOn && !earlier.AddOn && earlier.EndMillis <= later.StartMillis
-}
+func endsBy(c *license.Contract, at int64) bool { return c.EndMillis != 0 && c.EndMillis <= at }
 
 // lastsUntil reports whether a contract, with its renewals, has not ended by a time.
 func lastsUntil(c *license.Contract, at int64) bool {
@@ -29,19 +25,18 @@ func lastsUntil(c *license.Contract, at int64) bool {
 }
 
 // Holder returns a license other than l that covers part of the time of these terms, or nil. Those that their group
-// has refused don't count.
-func (p Product) Holder(l *License, terms *license.Contract) *License {
+// has refused don't count, nor do the days on which a renewal bridges a successor.
+func (p Product) Holder(l *License, terms *license.Contract, f fsm.Format) *License {
 	for _, o := range p {
-		if o != l && o.Status != core.LicenseRevoked && !o.refused() && overlap(terms, &o.Terms) {
+		if o == l || o.Status == core.LicenseRevoked || o.refused() || !overlap(terms, &o.Terms) {
+			continue
+		}
+		bridged := o.bridges(l) || l.bridges(o) || endsBy(&o.Terms, l.Deal.TookOverMillis) || endsBy(terms, o.Deal.TookOverMillis)
+		if !bridged || f < OutlookFormat {
 			return o
 		}
 	}
 	return nil
-}
-
-// Superseded reports whether a license other than l begins after terms end.
-func (p Product) Superseded(l *License, terms *license.Contract) bool {
-	return slices.ContainsFunc(p, func(o *License) bool { return o != l && !o.over() && !o.refused() && follows(&o.Terms, terms) })
 }
 
 // Mismatch refuses terms that would put licenses with different meters or currencies into the pool at the same time.

@@ -20,7 +20,7 @@ type entry struct {
 	commands [][]byte
 }
 
-// spoken is the format of the tests' commands. Only replay changes it.
+// spoken is the format of the tests' commands. Tests of earlier formats change it.
 var spoken = fsm.LatestFormat
 
 // encoded returns a message's encoding.

@@ -59,6 +59,8 @@ type state struct {
 	tokens        adminTokens
 	certFiles     certFiles
 
+	touched []*License // by the running command; see review
+
 	intents     map[string]*intentRecord
 	intentOrder []*intentRecord // by Sequence: oldest first
 }

@@ -11,6 +11,12 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
+// speakFormat5 lets a test's commands have the last format in which a successor turns AutoRenew off.
+func speakFormat5(t *testing.T) {
+	spoken = 5
+	t.Cleanup(func() { spoken = fsm.LatestFormat })
+}
+
 // find returns a license; nil: there is none.
 func (s *session) find(id core.LicenseID) *License {
 	var r LicenseResult
@@ -24,6 +30,7 @@ func (s *session) find(id core.LicenseID) *License {
 // TestRefusedSuccessorGivesTheRenewalBack checks that a license renews again if its successor
 // is refused, unless its vendor has turned renewal off or another license follows it.
 func TestRefusedSuccessorGivesTheRenewalBack(t *testing.T) {
+	speakFormat5(t)
 	renews := func(s *session, id core.LicenseID) bool {
 		return s.find(id).Terms.AutoRenew
 	}
@@ -92,6 +99,7 @@ func TestRefusedSuccessorGivesTheRenewalBack(t *testing.T) {
 // TestRefusedDatesGiveTheRenewalBack checks the same for an amendment that made a license a
 // successor. A license whose amendment is undone does not renew if another one follows it.
 func TestRefusedDatesGiveTheRenewalBack(t *testing.T) {
+	speakFormat5(t)
 	s, id := agreed(t)
 	apply := func(op fsm.Op, payload msgp.Marshaler) *License {
 		var r LicenseResult
@@ -138,6 +146,7 @@ func TestRefusedDatesGiveTheRenewalBack(t *testing.T) {
 // was only generated, is later refused or revoked. If the successor is provisioned after all,
 // it takes the license's place as long as there is room for it.
 func TestSuccessorThatDoesNotCome(t *testing.T) {
+	speakFormat5(t)
 	var s *session
 	apply := func(op fsm.Op, payload msgp.Marshaler) *License {
 		t.Helper()

@@ -1,10 +1,6 @@
 package directory
 
-import (
-	"time"
-
-	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-)
+import "time"
 
 // A contract is renewed for its original length: in whole months if it starts and ends on the
 // same day of the month, else in days. Renewals are counted from the contract's start, so that
@@ -48,6 +44,16 @@ func term(start, end int64) (months, days int64) {
 	return 0, (end - start) / millisPerDay
 }
 
+// monthsToShortEnd returns the months of a contract that ends on the last day of a month too short for its first day, such as one
+// from 31 January to 29 February, or else 0.
+func monthsToShortEnd(start, end int64) int64 {
+	months, _ := term(start, end-millisPerDay)
+	if monthDay(end) != 1 || monthDay(end-millisPerDay) >= monthDay(start) {
+		return 0
+	}
+	return months
+}
+
 // renewed returns the first end after now of a contract that began at start, ended at end and
 // is renewed repeatedly for its original length.
 func renewed(start, end, months, days, now int64) int64 {
@@ -68,18 +74,4 @@ func renewed(start, end, months, days, now int64) int64 {
 		}
 	}
 	return end
-}
-
-// periodEnd returns the first moment after the period of so many months that a time is in. A contract's
-// periods are counted from its first day, or from the first of that month.
-func periodEnd(c *license.Contract, months, at int64) int64 {
-	first := c.StartMillis
-	if !c.CycleFromDay {
-		first = monthOf(first)
-	}
-	done, _ := term(monthOf(first), monthOf(at))
-	if done -= done % months; done == 0 || addMonths(first, done) <= at {
-		done += months
-	}
-	return addMonths(first, done)
 }

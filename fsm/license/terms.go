@@ -30,8 +30,8 @@ type Terms struct {
 	Currency        core.Currency
 	StartMillis     int64 // first moment of the contract, a UTC midnight
 	EndMillis       int64 // first moment after it, likewise; 0: open-ended
-	// AutoRenew renews the contract at its end for its original length. A tenant's license stays
-	// in force until the directory has done so.
+	// AutoRenew asks to renew the contract at its end. A tenant's group has it only if the directory
+	// will do so, and keeps the license in force until then.
 	AutoRenew bool
 }
 

@@ -22,7 +22,7 @@ func (s *state) planUse(f fsm.Format, t *tenant, plan core.Plan, without *supply
 			weights = ""
 		}
 		if l.Status != core.LicenseRevoked {
-			c.Add(l.VendorID, l.ProductID, &terms, weights, s.Now)
+			c.Add(l.VendorID, l.ProductID, &terms, weights, !l.AddOn && f >= 6, s.Now)
 		}
 	}
 	for _, l := range t.LicenseByNumber {

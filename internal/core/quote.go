@@ -44,6 +44,35 @@ type Quote struct {
 	RefusableUntil string       `json:"refusable_until,omitempty"`
 	Replaces       *Replaced    `json:"replaces,omitempty"`
 	Ending         []Ending     `json:"ending,omitempty"`
+	Successors     []Successor  `json:"successors,omitempty"`
+	// Renewal says why the license doesn't renew although auto_renew is on; nil: that term tells.
+	Renewal *Renewal `json:"renewal,omitempty"`
+}
+
+// Successor is a license that stays although the one before it is canceled.
+type Successor struct {
+	LicenseID LicenseID    `json:"license_id"`
+	FirstDay  string       `json:"start_date"`
+	Total     *json.Number `json:"total"`
+}
+
+// Lapse is why a license doesn't renew. Values are stored.
+type Lapse string
+
+// The reasons.
+const (
+	LapseOff       Lapse = "off"        // nobody has asked for it
+	LapseSuccessor Lapse = "successor"  // another license begins on the next day
+	LapseNoLicense Lapse = "no_license" // it is an add-on, and would be alone
+	LapseLeaving   Lapse = "leaving"    // the customer is deleting its account
+)
+
+// Renewal is what follows a license's last day, as the API shows it.
+type Renewal struct {
+	Renews    bool      `json:"renews"`
+	LastDay   string    `json:"end_date,omitempty"`
+	Reason    Lapse     `json:"reason,omitempty"`
+	LicenseID LicenseID `json:"license_id,omitempty"` // the one that stops or shortens it
 }
 
 // Replaced has the terms of a scheduled change that a later one overwrites, as they were scheduled.

@@ -57,6 +57,9 @@ func (d *Draft) amended(was *directory.License, c directory.AmendLicense) (*dire
 	}
 	next.Terms = withTerms(was.Terms, c.Fields, &c.Terms)
 	written := &next.Terms
+	if d.cancels(was, &c) {
+		written.AutoRenew = false
+	}
 	sellsTrial := IsTrial(was) && priced(written)
 	if places := &written.Seats.NamedUsers; sellsTrial && *places != 0 && c.Fields&license.AmendNamedUsers == 0 {
 		*places = max(*places, int32(min(written.CommitQty, core.MaxLicensedNames))) // its few testers must not leave paid seats idle
@@ -147,24 +150,13 @@ func checkDay(written, kept *license.Contract, named int64) *Refusal {
 
 // checkConflict rejects a license that doesn't fit the others.
 func (d *Draft) checkConflict(l *directory.License) *Refusal {
-	if other := d.all.Holder(l, &l.Terms); other != nil {
+	if other := d.all.Holder(l, &l.Terms, d.Format); other != nil {
 		return &Refusal{Code: core.AlreadyExists, Other: other.ID, Detail: core.WhyLicenseOverlaps.Text()}
 	}
-	if l.Terms.AutoRenew && d.all.Superseded(l, &l.Terms) {
+	if l.Terms.AutoRenew && d.superseded(l, &l.Terms) {
 		return invalid(core.WhyLicenseFollows.In("contract/auto_renew"))
 	}
 	return d.all.Mismatch(l, &l.Terms, d.Now)
-}
-
-// stayOff keeps a license from renewing again if the one that follows it never reaches the customer.
-func (d *Draft) stayOff(l *directory.License) {
-	for _, o := range d.all {
-		if slices.Contains(o.Ended, l.ID) {
-			next := *o
-			next.Ended = slices.DeleteFunc(slices.Clone(o.Ended), func(id core.LicenseID) bool { return id == l.ID })
-			d.store(o, &next)
-		}
-	}
 }
 
 // setLength sets the length of renewals anew if the contract isn't running yet, is corrected, or gets its first price.
@@ -180,7 +172,7 @@ func (d *Draft) setLength(was, next *directory.License, c *directory.AmendLicens
 		// The paid term may be counted from its first day, from the trial's end or from the trial's start.
 		for _, months := range []int64{12, 1} {
 			for _, begins := range []int64{from, cmp.Or(end, from), start} {
-				if next.SetLengthFrom(begins); next.TermMonths > 0 && next.TermMonths%months == 0 {
+				if next.SetLengthFrom(begins, d.Format); next.TermMonths > 0 && next.TermMonths%months == 0 {
 					return
 				}
 			}
@@ -189,7 +181,7 @@ func (d *Draft) setLength(was, next *directory.License, c *directory.AmendLicens
 	deliveredToday := midnight(was.ProvisionedMillis) == midnight(d.Now)
 	mistyped := c.FromMillis != 0 || deliveredToday && !endsLater(&was.Terms, &next.Terms)
 	if firstPrice || moved && (!running || mistyped) {
-		next.SetLengthFrom(start)
+		next.SetLengthFrom(start, d.Format)
 	}
 }
 

@@ -67,13 +67,13 @@ func (d *Draft) Accept(c *directory.AmendLicense, changeID string) *Refusal {
 	return d.passOn(&was, l)
 }
 
-// passOn lets a license's heirs and add-ons follow the customer's answer.
+// passOn lets a license's heirs follow the customer's answer.
 func (d *Draft) passOn(was, l *directory.License) *Refusal {
 	for _, next := range d.followers(was, l) {
 		switch o := d.License(next.ID); {
 		case !underWay(o):
 			d.revise(o, next, core.EventLicenseAmended)
-		case next.Terms.AutoRenew != o.Terms.AutoRenew: // or it would renew alone
+		case next.Terms.AutoRenew != o.Terms.AutoRenew: // in format 5, or it would renew alone
 			return checkBusy(o)
 		}
 	}
@@ -130,8 +130,11 @@ func (d *Draft) Refuse(id core.LicenseID, name string, at int64, needed bool) *R
 		d.store(l, next, core.EventLicenseRefused)
 		return nil
 	}
-	next.Terms.AutoRenew = next.Terms.AutoRenew && !d.all.Superseded(l, &next.Terms)
+	next.Terms.AutoRenew = next.Terms.AutoRenew && !d.superseded(l, &next.Terms)
 	d.revise(l, next, core.EventLicenseRefused, event)
+	if item.Kind == core.ItemLicense {
+		return cmp.Or(d.passOn(was, l), d.endPredecessor(was))
+	}
 	return d.passOn(was, l)
 }
 
@@ -174,7 +177,7 @@ func (d *Draft) takeBack(l *directory.License, item *directory.Item, owedUntil i
 	}
 	if fields&dateFields != 0 {
 		shorten(l, item, owedUntil)
-		if d.all.Holder(d.License(l.ID), &l.Terms) != nil { // it had no end, and another license follows by now
+		if d.all.Holder(d.License(l.ID), &l.Terms, d.Format) != nil { // it had no end, and another license follows by now
 			l.Terms.EndMillis, l.Deal.BoundMillis = was.Terms.EndMillis, item.FromMillis
 		}
 	}

@@ -185,8 +185,8 @@ func TestWhatARefusalBringsBack(t *testing.T) {
 		"not a renewal that was turned off":     {func(y *story) { y.with(renews).end("2029-01-01").set(stops).refuse(year, false) }, "2028-01-01 false"},
 		"a renewal, which covers the used days": {func(y *story) { y.with(renews).end("2030-01-01").on("2028-01-10").refuse(year, true) }, "2028-01-01 true"},
 		"no end":                                {func(y *story) { y.with(endless).end("2029-01-01").refuse("end-2027-03-01", false) }, " false"},
-		"no renewal if a successor follows": {func(y *story) {
-			y.with(renews).price(9, 1800).sell("2028-01-01", 5, 1000, nextYear).first().refuse(added, false)
+		"in format 5 no renewal if a successor follows": {func(y *story) {
+			y.with(renews).old().price(9, 1800).sell("2028-01-01", 5, 1000, nextYear).first().refuse(added, false)
 		}, "2028-01-01 false"},
 	}.see(t, func(y *story) string {
 		return fmt.Sprint(day(y.license().Terms.EndMillis), " ", y.license().Terms.AutoRenew)

@@ -7,7 +7,8 @@
 //	Generate, End   the vendor sells or revokes a license: sell.go, inherit.go
 //	Amend           it changes one (amend.go), which gets a day (schedule.go) and, if it is worse (compare.go), an item (note.go)
 //	Accept, Refuse  the customer answers: answer.go. items.go says what is open, and whether it was needed
-//	                Heirs and add-ons follow an amendment or an answer: others.go
+//	                What a change means for the product's other licenses: others.go
+//	Announce        the customer is told of a renewal: renewal.go. Whether there is one, the directory decides
 //	Describe        words any of these as a quote: quote.go
 //
 // # One license

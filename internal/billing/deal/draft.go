@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -20,6 +21,7 @@ func invalid(reason string) *Refusal { return &Refusal{Code: core.InvalidField, 
 // Draft is a tenant's licenses of one product while a change is decided. After a Refusal it is of no further use.
 type Draft struct {
 	Now      int64               // Unix milliseconds
+	Format   fsm.Format          // of the cluster, which stores the result; the latest unless it is set
 	Original []directory.License // as they were read
 
 	all     directory.Product // copies, whose slices are replaced and never written to
@@ -29,7 +31,7 @@ type Draft struct {
 
 // New begins a draft at a time.
 func New(licenses []directory.License, now int64) *Draft {
-	d := &Draft{Now: now, Original: licenses, events: map[*directory.License][]core.EventKind{}}
+	d := &Draft{Now: now, Format: fsm.LatestFormat, Original: licenses, events: map[*directory.License][]core.EventKind{}}
 	for _, l := range licenses {
 		d.all = append(d.all, &l)
 	}
@@ -44,10 +46,23 @@ func (d *Draft) License(id core.LicenseID) *directory.License {
 	return nil
 }
 
-// After returns all licenses as they are in the draft.
+// Sold returns all licenses as they are once a new one has reached its customer.
+func (d *Draft) Sold(l directory.License) []directory.License {
+	with := *d
+	if slices.ContainsFunc(d.all, func(o *directory.License) bool { return o.Synced > 0 }) { // or else they wait together
+		l.Synced = 1
+	}
+	with.all = append(slices.Clip(d.all), &l)
+	return with.After()
+}
+
+// After returns all licenses as they are in the draft, with the outlooks that the directory will give them.
 func (d *Draft) After() (all []directory.License) {
-	for _, l := range d.all {
-		all = append(all, *l)
+	leaving := slices.ContainsFunc(d.Original, func(l directory.License) bool { return l.Outlook.Lapse == core.LapseLeaving })
+	for i, outlook := range d.all.Outlooks(leaving) {
+		if all = append(all, *d.all[i]); !d.byFlag() {
+			all[i].Outlook = outlook
+		}
 	}
 	return all
 }
@@ -72,6 +87,7 @@ func (d *Draft) copyOf(l *directory.License) *directory.License {
 // store replaces a license without a word to its tenant's group.
 func (d *Draft) store(l, next *directory.License, events ...core.EventKind) {
 	next.Deal.Billed = d.billedPrices(l, next)
+	d.beginPaidCycle(l, next)
 	*l = *next
 	if !slices.Contains(d.changed, l) {
 		d.changed = append(d.changed, l)

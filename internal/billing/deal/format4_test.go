@@ -87,6 +87,7 @@ func TestAmendmentWithoutItsFieldsCanBeRefused(t *testing.T) {
 		item := &y.license().Deal.Items[i]
 		item.Fields, item.Prices, item.FirstNotedMillis, item.Replaced = 0, nil, 0, nil
 	}
+	y.license().Deal.WholeMonths = false
 	require.EqualValues(t, 4, fsm.Needs(y.license()))
 	y.refuse("price-2027-02-01", false)
 	require.Equal(t, sold, y.shown())

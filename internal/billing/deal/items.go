@@ -45,8 +45,8 @@ func OpenItems(l *directory.License, at int64) (open []directory.Item) {
 	}
 	slices.SortStableFunc(open, func(a, b directory.Item) int { return cmp.Compare(a.FromMillis, b.FromMillis) })
 	running := !over(l) && l.Synced > 0
-	if t := &l.Terms; running && t.AutoRenew && at < t.EndMillis {
-		open = append(open, directory.Item{Kind: core.ItemRenewal, FromMillis: t.EndMillis})
+	if end := l.Terms.EndMillis; running && l.Renews() && at < end {
+		open = append(open, directory.Item{Kind: core.ItemRenewal, FromMillis: end})
 	}
 	return open
 }
@@ -153,26 +153,4 @@ func peak(hours []license.SeriesPoint, hour uint32) int64 {
 		return 0
 	}
 	return hours[at].PeakInUse
-}
-
-// Notice is how long before it begins an automatic renewal of more than a month is announced.
-const Notice = core.RefusalDays * millisPerDay
-
-// Announce notes that a license's next renewal is announced. If it is for more than a month, it returns the licenses as they
-// will be after it.
-func (d *Draft) Announce(id core.LicenseID) (renewed []directory.License) {
-	l := d.License(id)
-	end, next := l.Terms.EndMillis, *l
-	if !l.RenewsLong() || l.Deal.AnnouncedMillis == end || end > d.Now+Notice {
-		return nil
-	}
-	next.Deal.AnnouncedMillis = end
-	d.store(l, &next)
-	until := d.all.Renewal(l, end).EndMillis
-	if until-end <= 31*millisPerDay {
-		return nil
-	}
-	renewed = d.After()
-	renewed[slices.Index(d.all, l)].Terms.EndMillis = until
-	return renewed
 }

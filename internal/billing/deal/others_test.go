@@ -11,8 +11,8 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-func TestAddOnsStopRenewingWithTheirLicense(t *testing.T) {
-	withAddOn := func(y *story) *story { return y.sell("02-10", 2, 400, addOn, renews) }
+func TestAddOnsStopRenewingInFormat5(t *testing.T) {
+	withAddOn := func(y *story) *story { return y.old().sell("02-10", 2, 400, addOn, renews) }
 	renewing := func(y *story) string {
 		var all []string
 		for _, l := range y.licenses {

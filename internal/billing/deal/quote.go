@@ -36,6 +36,9 @@ func Describe(was, l *directory.License, now int64) core.Quote {
 		from = min(from, firstDifference(was.Prices, l.Prices, from))
 	}
 	q.From, q.Terms = day(from), quoteTerms(cmp.Or(was, l).InForce(now), l.InForce(now), *t)
+	if l.Terms.AutoRenew && !l.Renews() {
+		q.Renewal = Renewal(l)
+	}
 	if was != nil && Waits(was, now) {
 		q.Replaces = replacedTerms(was, l, now)
 	}

@@ -1,6 +1,7 @@
 package deal
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -38,6 +39,7 @@ type story struct {
 	held     bool               // new licenses don't reach the customer
 	risks    bool               // a change may be refused
 	refusal  *Refusal
+	format   fsm.Format // 0: the latest
 }
 
 func tell(t *testing.T, terms ...func(*license.Contract)) *story {
@@ -46,6 +48,15 @@ func tell(t *testing.T, terms ...func(*license.Contract)) *story {
 	y.on("02-10")
 	return y
 }
+
+func (y *story) draft(licenses []directory.License) *Draft {
+	d := New(licenses, y.now)
+	d.Format = cmp.Or(y.format, d.Format)
+	return d
+}
+
+// old goes on in a cluster that has yet to switch.
+func (y *story) old() *story { y.format = 5; return y }
 
 func (y *story) yearly() *story {
 	y.license().Terms.Cycle = core.BillingYearly
@@ -89,11 +100,11 @@ func (y *story) sell(start string, seats, fee int64, terms ...func(*license.Cont
 	for _, change := range terms {
 		change(&c.Terms)
 	}
-	c.Decision = &directory.Decision{Deal: New(y.licenses, y.now).Generate(&c)}
-	l := c.License(y.now)
+	c.Decision = &directory.Decision{Deal: y.draft(y.licenses).Generate(&c)}
+	l := c.License(y.now, y.draft(nil).Format)
 	l.ID = core.LicenseID(fmt.Sprint("lic-", len(y.licenses)+1))
 	y.deliver(l)
-	y.licenses, y.id, y.was = append(y.licenses, *l), l.ID, nil
+	y.licenses, y.id, y.was = y.draft(append(y.licenses, *l)).After(), l.ID, nil
 	return y
 }
 
@@ -101,7 +112,7 @@ func (y *story) sell(start string, seats, fee int64, terms ...func(*license.Cont
 func (y *story) try(decide func(*Draft) *Refusal) (changes int, refusal *Refusal) {
 	y.now += 1000
 	before := fmt.Sprintf("%+v", y.licenses)
-	d := New(y.licenses, y.now)
+	d := y.draft(y.licenses)
 	refusal = decide(d)
 	require.Equal(y, before, fmt.Sprintf("%+v", y.licenses), "a draft leaves what it has read alone")
 	if refusal != nil {
@@ -111,6 +122,7 @@ func (y *story) try(decide func(*Draft) *Refusal) (changes int, refusal *Refusal
 		y.deliver(&c.License)
 		*y.of(c.License.ID) = c.License
 	}
+	copy(y.licenses, y.draft(y.licenses).After())
 	return len(d.Changes()), nil
 }
 

@@ -36,7 +36,7 @@ func (d *Draft) dayOf(l *directory.License, gets *license.Contract, c *directory
 	case addsSeats, requested, correctsToday:
 		return today
 	}
-	return max(l.PeriodEnd(l.Terms.Cycle.Months(), d.Now), l.Terms.BilledMillis)
+	return max(d.nextCycle(l), l.Terms.BilledMillis)
 }
 
 // today returns the first day of a license that isn't past.

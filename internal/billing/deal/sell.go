@@ -7,7 +7,7 @@ import (
 
 // Generate decides a new license. It completes the command with what the license inherits, and returns its deal.
 func (d *Draft) Generate(c *directory.GenerateLicense) directory.Deal {
-	l := c.License(d.Now)
+	l := c.License(d.Now, d.Format)
 	l.Deal = directory.Deal{}
 	if from := d.source(l, l.Terms.StartMillis); from != nil {
 		l.Deal.Inherited = c.Terms.Seats.Defaults() &^ c.Without
@@ -34,9 +34,13 @@ func (d *Draft) End(c *directory.SetLicenseStatus) *Refusal {
 	case l.Status == core.LicenseExpired:
 		return &Refusal{Code: core.LicenseNotActive, Detail: core.WhyLicenseIs.Text(l.Status)}
 	case l.Status != core.LicenseRevoked:
+		was := *l
 		next.Deal.Annulled = c.Annul
 		d.revoke(next)
 		d.revise(l, next, core.EventLicenseRevoked)
+		if !c.Annul {
+			return d.endPredecessor(&was)
+		}
 	}
 	return nil
 }

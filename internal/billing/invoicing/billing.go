@@ -42,7 +42,11 @@ func contractOf(l *directory.License, vendorName string) billing.ContractLine {
 		Start: billing.DayAt(t.StartMillis), End: billing.LastDay, Cycle: billing.Cycle(t.Cycle), Unit: t.Seats.Metering.Unit, Weighted: t.Seats.Weights != "",
 		AddOn: t.AddOn, MadeMillis: l.CreatedMillis, RevokedMillis: l.RevokedMillis, Annulled: l.Deal.Annulled, CycleFromDay: t.CycleFromDay,
 		OwedUntil: dayBefore(l.Deal.OwedMillis), BilledUntil: dayBefore(t.BilledMillis),
-		Renews: t.AutoRenew && l.Status != core.LicenseRevoked && l.Status != core.LicenseExpired,
+		Renews: l.Renews() && l.Status != core.LicenseRevoked && l.Status != core.LicenseExpired, RenewsUntil: dayBefore(l.Outlook.MaxMillis),
+		WholeMonths: l.Deal.WholeMonths,
+	}
+	for _, cycle := range l.Deal.Cycles {
+		c.Cycles = append(c.Cycles, billing.CycleStart{From: billing.DayAt(cycle.FromMillis), MonthDay: int(cycle.MonthDay)})
 	}
 	c.KnownMillis = knownMillis(l)
 	c.End, c.Outbids = cmp.Or(dayBefore(t.EndMillis), c.End), l.Deal.OwnPrice

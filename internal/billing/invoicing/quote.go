@@ -31,6 +31,11 @@ func QuoteChange(before, after []directory.License, id core.LicenseID, now int64
 	was, l := find(before, id), find(after, id)
 	q := deal.Describe(was, l, now)
 	q.Ending = deal.Ending(before, after, l)
+	for _, o := range deal.Successors(was, l, after) {
+		q.Successors = append(q.Successors, core.Successor{
+			LicenseID: o.ID, FirstDay: billing.DayAt(o.Terms.StartMillis).String(), Total: number(feesOf(after, o, now).total, o.Terms.Currency),
+		})
+	}
 	gets := feesOf(after, l, now)
 	had := fees{month: new(int64(0)), total: new(int64(0)), past: new(int64(0))}
 	if was != nil {
@@ -59,7 +64,7 @@ func QuoteRenewal(before, after []directory.License, id core.LicenseID, now int6
 	was, l := find(before, id), find(after, id)
 	begins := was.Terms.EndMillis
 	q := deal.Describe(l, l, begins)
-	q.From, q.RefusableUntil = billing.DayAt(begins).String(), billing.DayAt(begins-1).String()
+	q.From, q.RefusableUntil = billing.DayAt(begins).String(), billing.DayAt(deal.RenewalDeadline(l, begins, now)-1).String()
 	if had, gets := feesOf(before, was, now).total, feesOf(after, l, now).total; had != nil && gets != nil {
 		q.Total = number(new(*gets-*had), q.Currency)
 	}

@@ -129,7 +129,7 @@ func (r *reader) billsWithoutAddress(ctx context.Context, vendor core.VendorID, 
 		}
 		for i := range page.Items {
 			l := &page.Items[i]
-			ended := !l.Terms.AutoRenew && l.Terms.EndMillis != 0 && l.Terms.EndMillis <= from
+			ended := !l.Renews() && l.Terms.EndMillis != 0 && l.Terms.EndMillis <= from
 			if l.Synced > 0 && knownMillis(l) <= hold.KnownMillis && l.Terms.StartMillis < until && !ended && lacks(cmp.Or(l.CRMAccount, string(id))) {
 				return true
 			}

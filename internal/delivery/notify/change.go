@@ -191,8 +191,16 @@ func sequels(lang core.Language, q *core.Quote) (all []string) {
 		all = append(all, fmt.Sprintf(core.In(lang, english, german), values...))
 	}
 	movesEnd := slices.ContainsFunc(q.Terms, func(t core.QuotedTerm) bool { return t.Term == "end_date" && t.Before != nil })
-	if movesEnd && slices.ContainsFunc(q.Terms, func(t core.QuotedTerm) bool { return t.Term == "auto_renew" && t.Value == "true" }) {
+	switch r := q.Renewal; {
+	case r != nil && r.Reason == core.LapseSuccessor:
+		say("It doesn't renew, because %s follows it.", "Sie verlängert sich nicht, weil %s auf sie folgt.", Line(string(r.LicenseID)))
+	case r != nil && r.Reason == core.LapseNoLicense:
+		say("It doesn't renew, because the product has no license after its last day.", "Sie verlängert sich nicht, weil das Produkt nach ihrem letzten Tag keine Lizenz hat.")
+	case r == nil && movesEnd && slices.ContainsFunc(q.Terms, func(t core.QuotedTerm) bool { return t.Term == "auto_renew" && t.Value == "true" }):
 		say("After its new last day, the license renews automatically.", "Nach ihrem neuen letzten Tag verlängert sich die Lizenz automatisch.")
+	}
+	for _, o := range q.Successors {
+		say("The license %s still begins on %s.", "Die Lizenz %s beginnt weiterhin am %s.", Line(string(o.LicenseID)), day(o.FirstDay).in(lang))
 	}
 	if r := q.Replaces; r != nil {
 		var terms []string

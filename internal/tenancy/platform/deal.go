@@ -7,6 +7,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/billing/deal"
@@ -42,8 +43,14 @@ func draft(ctx context.Context, s *shard.Shard, of *directory.GetProduct, decide
 	if err != nil {
 		return nil, nil, err
 	}
-	d := deal.New(product.Licenses, s.Now().UnixMilli())
+	d := newDraft(product.Licenses, s.Now().UnixMilli(), s.Format())
 	return d, product, decide(d)
+}
+
+func newDraft(licenses []directory.License, now int64, f fsm.Format) *deal.Draft {
+	d := deal.New(licenses, now)
+	d.Format = f
+	return d
 }
 
 // store decides a change until the directory takes it. It does not tell the tenant's group.
@@ -72,7 +79,13 @@ func change(ctx context.Context, s *shard.Shard, of *directory.GetProduct, amend
 			ids = append(ids, other.License.ID)
 		}
 	}
-	changed := Changed{Quote: invoicing.QuoteChange(d.Original, d.After(), of.ID, d.Now)}
+	after := d.After()
+	for i := range after { // the directory has revised these
+		if l := &after[i]; l.Renews() != d.Original[i].Renews() && !slices.Contains(ids, l.ID) {
+			ids = append(ids, l.ID)
+		}
+	}
+	changed := Changed{Quote: invoicing.QuoteChange(d.Original, after, of.ID, d.Now)}
 	for _, id := range ids {
 		r, fresh, err := shard.ReadDirectory(ctx, s, directory.QueryLicense, &directory.GetLicense{ID: id}, fromLeaders)
 		if err != nil {
@@ -192,12 +205,12 @@ func CheckGeneration(ctx context.Context, s *shard.Shard, asked directory.Genera
 		err = adviseOnTrial(ctx, s, d, &g, g.VendorID, result, err)
 		checked := Changed{LicenseResult: *result}
 		if err == nil && !result.Replayed {
-			l := g.License(d.Now)
+			l := g.License(d.Now, d.Format)
 			if len(d.Original) > 0 {
 				l.TenantID = d.Original[0].TenantID
 			}
 			l.TenantID = cmp.Or(l.TenantID, "new")
-			checked.Quote = invoicing.QuoteChange(d.Original, append(d.After(), *l), "", d.Now)
+			checked.Quote = invoicing.QuoteChange(d.Original, d.Sold(*l), "", d.Now)
 		}
 		return checked, err
 	}
@@ -209,19 +222,20 @@ func QuoteLicense(ctx context.Context, s *shard.Shard, l *directory.License, who
 	if err != nil {
 		return nil, err
 	}
+	now := s.Now().UnixMilli()
 	before := slices.DeleteFunc(product.Licenses, func(o directory.License) bool { return o.ID == l.ID })
 	after := append(slices.Clone(before), *l)
 	if b := l.Before; b != nil && b.Deal != nil && !whole {
 		was := *l
 		was.Terms, was.Prices, was.Deal = b.Terms, b.Prices, *b.Deal
-		for i := range before { // its add-ons are amended with it
+		for i := range before { // in format 5 its add-ons are amended with it
 			if its := before[i].Before; its != nil && before[i].Terms.AddOn {
 				before[i].Terms.AutoRenew = its.Terms.AutoRenew
 			}
 		}
-		before = append(before, was)
+		before = newDraft(append(before, was), now, s.Format()).After()
 	}
-	return invoicing.QuoteChange(before, after, l.ID, s.Now().UnixMilli()), nil
+	return invoicing.QuoteChange(before, after, l.ID, now), nil
 }
 
 // AmendLicense changes a license's terms. What applies at once is in force once it returns.

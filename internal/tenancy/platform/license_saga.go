@@ -20,9 +20,10 @@ import (
 //
 //	tell the tenant of the vendor   LinkVendor → LinkTold
 //	and of its product's minimum    SetMinClientVersion, if it has one
-//	end the renewals it follows     these steps, for each license in Ended
+//	end the renewals it follows     in format 5: these steps, for each license in Ended
 //	bring the license up to date    Provision → DropNotice, where one waits
 //	                                with the vendor → LicenseSynced
+//	and those whose renewal it ends these steps, for each license in Revised
 //	or mail an offer                TellQuote → LicenseSynced
 
 // syncLicense brings the license in the tenant's group up to the revision in r, and
@@ -48,7 +49,7 @@ func syncLicense(ctx context.Context, s *shard.Shard, r *directory.LicenseResult
 	if l.Revision <= l.Synced {
 		return *l, shard.Written{}, nil
 	}
-	if err := syncEnded(ctx, s, l); err != nil {
+	if err := syncOthers(ctx, s, l.Ended); err != nil { // or the plan would count them beside it
 		return *l, shard.Written{}, err
 	}
 	n := pendingNotice{vendor: l.VendorID, tenant: l.TenantID, key: l.NoticeKey}
@@ -83,12 +84,12 @@ func syncLicense(ctx context.Context, s *shard.Shard, r *directory.LicenseResult
 		return *l, shard.Written{}, fmt.Errorf("end the provisioning of %s: %w", l.ID, err)
 	}
 	written.Applied = shard.JoinAppliedIndexes(provisioned.Applied, written.Applied)
-	return result.License, written, nil
+	return result.License, written, syncOthers(ctx, s, result.Revised)
 }
 
-// syncEnded tells the tenant's group that the licenses which one follows don't renew, or the plan would count them beside it.
-func syncEnded(ctx context.Context, s *shard.Shard, l *directory.License) error {
-	for _, id := range l.Ended {
+// syncOthers tells the tenant's group whether some licenses renew.
+func syncOthers(ctx context.Context, s *shard.Shard, ids []core.LicenseID) error {
+	for _, id := range ids {
 		r, _, err := shard.ReadDirectory(ctx, s, directory.QueryLicense, &directory.GetLicense{ID: id}, fromLeaders)
 		if err == nil {
 			_, _, err = syncLicense(ctx, s, r)
@@ -144,6 +145,7 @@ func granted(l *directory.License) license.License {
 		status = core.LicenseSuspended
 	}
 	t := l.Granted()
+	t.AutoRenew = l.Renews()
 	g := license.License{
 		ID: l.ID, VendorID: l.VendorID, ProductID: l.ProductID, ProductName: l.ProductName,
 		Terms: t.Terms, Status: status, Revision: l.Revision, Former: t.Former, Raise: t.Raise, Seats: t.Seats, AddOn: t.AddOn,

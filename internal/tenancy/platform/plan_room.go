@@ -17,21 +17,10 @@ import (
 // for room, and the license renews meanwhile.
 func SeatsOf(licenses []*directory.License, nowMillis int64) int64 {
 	var count license.PlanCount
-	products := map[[2]string][]*directory.License{}
 	for _, l := range licenses {
-		key := [2]string{string(l.VendorID), string(l.ProductID)}
-		products[key] = append(products[key], l)
-	}
-	for _, product := range products {
-		for _, l := range product {
-			t := l.Terms.Terms
-			for _, o := range product {
-				if next := o.Terms.StartMillis; !l.Terms.AddOn && !o.Terms.AddOn && next > t.StartMillis {
-					t.EndMillis, t.AutoRenew = min(cmp.Or(t.EndMillis, next), next), false
-				}
-			}
-			count.Add(l.VendorID, l.ProductID, &t, l.Terms.Seats.Weights, nowMillis)
-		}
+		t := l.Terms.Terms
+		t.AutoRenew = l.Renews()
+		count.Add(l.VendorID, l.ProductID, &t, l.Terms.Seats.Weights, !l.Terms.AddOn, nowMillis)
 	}
 	_, seats := count.Count()
 	return seats
@@ -129,7 +118,7 @@ func adviseOnTrial(ctx context.Context, s *shard.Shard, d *deal.Draft, g *direct
 	if other == nil || !deal.IsTrial(other) {
 		return err
 	}
-	trial, sale, r := *other, *g.License(d.Now), s.NewReader(fromLeaders)
+	trial, sale, r := *other, *g.License(d.Now, d.Format), s.NewReader(fromLeaders)
 	trial.Status = core.LicenseRevoked
 	had, hadErr := ReadPlanRoom(ctx, r, trial.TenantID, known, d.Now, trial)
 	room, roomErr := ReadPlanRoom(ctx, r, trial.TenantID, known, d.Now, trial, sale)
