@@ -14,7 +14,7 @@ import (
 // the same sum. billed has the license's commit fees on valid documents, in the order of issue; their Days, Seats and Amount
 // count. The line stays whole unless these explain it, and all stretches have its sign. Error: ErrOverflow.
 func (c *ContractLine) ByDays(whole *LineItem, billed []LineItem) ([]LineItem, error) {
-	fees, err := c.inTerms().term(whole.Term).billable(whole.Fee)
+	fees, err := c.term(whole.Term).billable(whole.Fee)
 	if err != nil {
 		return nil, err
 	}

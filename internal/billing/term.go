@@ -28,7 +28,7 @@ func (c *ContractLine) supply(m Month) Supply {
 
 // inTerms returns the contract with only those Cycles that begin a term.
 func (c *ContractLine) inTerms() *ContractLine {
-	if len(c.Cycles) == 0 {
+	if len(c.Cycles) == 0 || c.allCycles != nil {
 		return c
 	}
 	kept, running := *c, ContractLine{Start: c.Start, CycleFromDay: c.CycleFromDay}
@@ -47,15 +47,15 @@ func upTo(cycles []CycleStart, d Day) []CycleStart {
 	return cycles[:n:n]
 }
 
-// begins reports whether one of the later terms begins on a day.
+// begins reports whether a later term of a contract inTerms begins on a day.
 func (c *ContractLine) begins(d Day) bool {
 	past := upTo(c.Cycles, d)
 	return d <= c.End && len(past) > 0 && past[len(past)-1].From == d
 }
 
-// term returns one of the terms of a contract inTerms. One that it no longer has covers no day.
+// term returns the term with a From. One that the contract no longer has covers no day.
 func (c *ContractLine) term(from Day) *ContractLine {
-	if from == 0 && len(c.Cycles) == 0 {
+	if c = c.inTerms(); from == 0 && len(c.Cycles) == 0 {
 		return c
 	}
 	t := *c
@@ -75,8 +75,9 @@ func (c *ContractLine) term(from Day) *ContractLine {
 	return &t
 }
 
-// terms returns those terms of a contract inTerms that have any of some days, and maybe the one before, in order.
+// terms returns the terms that have any of some days, and maybe the one before, in order.
 func (c *ContractLine) terms(days Range) iter.Seq[*ContractLine] {
+	c = c.inTerms()
 	return func(yield func(*ContractLine) bool) {
 		later := upTo(c.Cycles, min(c.End, days.End))
 		begun := min(len(upTo(c.Cycles, days.Start)), len(later))
@@ -102,7 +103,7 @@ func (c *ContractLine) renewed(by Day) *ContractLine {
 		last = then.Cycles[len(then.Cycles)-1].From
 	}
 	then.Cycles = append(then.Cycles, CycleStart{c.End + 1, int(c.term(last).firstOfMonths())})
-	then.End, then.Renews = c.expected().End, false
+	then.End, then.Renews, then.allCycles = c.expected().End, false, nil
 	return then.inTerms()
 }
 
