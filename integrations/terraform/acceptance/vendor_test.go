@@ -242,6 +242,27 @@ func TestEndOfContractIsNoDrift(t *testing.T) {
 	}
 }
 
+func TestRenewalOutlastsAnEarlierEndAndASuccessor(t *testing.T) {
+	t.Parallel()
+	tenant, vendor := newTenant(t), newVendor(t)
+	w := newWorkspace(t, vendor.env...)
+	l := newTerms(tenant, terms{"end_date": "2098-12-31", "auto_renew": true})
+	w.write("%s", l)
+	w.apply(actions{"license.l": "create"})
+	license := "/licenses/" + w.state("license.l").text("id")
+
+	l["end_date"] = "2097-12-31"
+	w.write("%s", l)
+	w.apply(actions{"license.l": "update"})
+	vendor.get(license).has(t, "contract/end_date", "2097-12-31", "contract/auto_renew", "true")
+
+	next := newWorkspace(t, vendor.env...)
+	next.write("%s", newTerms(tenant, terms{"crm_opportunity_id": "renewal", "start_date": "2098-01-01"}))
+	next.apply(actions{"license.l": "create"})
+	vendor.get(license).has(t, "contract/auto_renew", "true", "contract/renewal/reason", "successor")
+	w.settled()
+}
+
 func TestCustomer(t *testing.T) {
 	t.Parallel()
 	tenant, vendor := newTenant(t), newVendor(t)

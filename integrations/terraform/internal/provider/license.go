@@ -79,7 +79,7 @@ func newLicense() resource.Resource {
 			"currency":           required("The currency of both prices, such as `EUR`."+fixed, isCurrency),
 			"start_date":         required("The contract's first day (UTC), such as `2027-01-01`. It can't change once it has come."),
 			"end_date":           optional("The contract's last day. Default: no end. Renewals move `current_end_date`, and are no drift."),
-			"auto_renew":         flag("Whether the contract is extended at its end by its own length. A license that follows this one turns it off.", false),
+			"auto_renew":         flag("Whether the contract is extended at its end by its own length, up to the day before a license that follows it.", false),
 			"billing_cycle":      choice("`monthly`, `quarterly` or `yearly`.", "monthly", "quarterly", "yearly"),
 			"auto_provision": flag("Whether the new license comes into force, unless the settings of vendor or customer hold it back. "+
 				"A change from false to true provisions it. Default: true.", true),

@@ -32,6 +32,10 @@ func (m *licenseModel) amendment(old *licenseModel) mgmt.LicenseChange {
 	amount := func(was, now types.Number) *json.Number {
 		return changed(mgmt.Value(amountOf(was)), mgmt.Value(amountOf(now)))
 	}
+	renews := changed(old.AutoRenew.ValueBool(), m.AutoRenew.ValueBool())
+	if old.end() != m.end() { // an earlier end that doesn't state it turns it off
+		renews = new(m.AutoRenew.ValueBool())
+	}
 	return mgmt.LicenseChange{
 		Product: mgmt.LicenseChangeProduct{Version: text(old.Version, m.Version)},
 		Entitlement: mgmt.LicenseChangeEntitlement{
@@ -43,7 +47,7 @@ func (m *licenseModel) amendment(old *licenseModel) mgmt.LicenseChange {
 		},
 		Contract: mgmt.LicenseChangeContract{
 			StartDate: text(old.StartDate, m.StartDate), EndDate: changed(old.end(), m.end()),
-			AutoRenew: changed(old.AutoRenew.ValueBool(), m.AutoRenew.ValueBool()), BillingCycle: mgmt.Value(text(old.BillingCycle, m.BillingCycle)),
+			AutoRenew: renews, BillingCycle: mgmt.Value(text(old.BillingCycle, m.BillingCycle)),
 		},
 	}
 }
