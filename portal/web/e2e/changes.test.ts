@@ -258,6 +258,44 @@ test('what renews and what ends is said before a renewal, a cancellation and an 
   await vendor.getByRole('link', { name: 'Open the license' }).click();
   await vendor.getByRole('button', { name: 'Actions' }).click();
   await vendor.getByRole('menuitem', { name: 'Annul' }).click();
-  await vendor.getByText(`The earlier license ${main} ends on ${shown(`${year}-12-31`)}. Its automatic renewal stays off.`).waitFor();
+  await vendor.getByText(`The earlier license ${main} is set to renew automatically, and this one then no longer stops that.`).waitFor();
   noErrors();
+});
+
+test('a cancellation names the successor, and annuls it only if that is ticked', async () => {
+  const year = now.getUTCFullYear() + 1;
+  const sell = async (start: string, end: string): Promise<string> => (await asVendor(cluster, 'POST', '/api/v1/licenses/generate', {
+    crm_opportunity_id: `from-${start}`, customer: { crm_account_id: 'ACC-RENEWING', name: 'Mercedes', tenant_id: 'mercedes' }, product: { id: 'kayak', name: 'Kayak' },
+    entitlement: { commit_qty: 2, max_overage: 0, total_licenses: 2, pricing: { commit_fee_monthly: 400, overage_per_use: 0, currency: 'EUR' } },
+    contract: { start_date: start, end_date: end, auto_renew: true, billing_cycle: 'monthly' },
+  })).json<{ license_id: string }>().license_id;
+  const [first, second, third] = [await sell(firstIn(0), `${year}-12-31`), await sell(`${year + 1}-01-01`, `${year + 1}-12-31`), await sell(`${year + 2}-01-01`, `${year + 2}-12-31`)];
+  const annulled = async (id: string): Promise<boolean> => (await asVendor(cluster, 'GET', `/api/v1/licenses/${id}?consistency=linearizable`)).json<{ annulled?: boolean }>().annulled === true;
+
+  path = `/licenses/${first}`;
+  let dialog = await openAmend();
+  await vendor.getByText(`No. The license ${second} follows it.`).waitFor();
+  await dialog.getByLabel('Last day').fill(`${year}-06-30`);
+  await quoteIn(dialog).getByText(`The license ${second} still follows on ${shown(`${year + 1}-01-01`)}, and its term costs €4,800.00.`).waitFor();
+  await dialog.getByLabel(`Annul ${second} too`).waitFor();
+  await amend(dialog);
+  expect(await annulled(second)).toBe(false);
+  await enter(vendor, cluster, 'vendor', '/renewals');
+  await vendor.getByRole('row').filter({ hasText: 'Kayak' }).filter({ hasText: 'Resumes later' }).getByText(`The next license begins on ${shown(`${year + 1}-01-01`)}.`).waitFor();
+
+  dialog = await openAmend();
+  await dialog.getByLabel('Last day').fill(`${year}-05-31`);
+  await dialog.getByLabel(`Annul ${second} too`).check();
+  await amend(dialog);
+  expect([await annulled(second), await annulled(third)]).toEqual([true, false]);
+  noErrors();
+
+  await vendor.route(`**/licenses/${third}/annul`, (route) => route.fulfill({ status: 403, contentType: 'application/problem+json', json: { status: 403, code: 'forbidden' } }));
+  await vendor.getByRole('button', { name: 'Actions' }).click();
+  await vendor.getByRole('menuitem', { name: 'Revoke' }).click();
+  await dialog.getByLabel(`Annul ${third} too`).check();
+  await dialog.getByRole('textbox').fill(first);
+  await dialog.getByRole('button', { name: 'Revoke' }).click();
+  await vendor.getByText(`${first} is revoked`).waitFor();
+  await vendor.getByText(`Your change is saved, but annulling ${third} failed`).waitFor();
 });

@@ -7,13 +7,16 @@ import type { Answer } from '../api/problem';
 import { formatCount, formatDay, formatMoney } from '../format';
 import { site } from '../site';
 import { changesText, type Figures } from '../text/changes';
+import { contractText } from '../text/contracts';
 import { unitsText } from '../text/seats';
 import { asUnits } from '../text/weights';
 import { formatDuration, timeUnits } from './duration';
 import { allUnits, units } from './metering';
 import { ProblemAlert } from './ProblemAlert';
+import { renewalInWords } from './renewal';
 
-export type Quote = Schemas['ChangeQuote'];
+/** It has a `renewal` only if the license doesn't renew although `auto_renew` is on. */
+export type Quote = Schemas['ChangeQuote'] & { renewal?: Schemas['LicenseRenewal'] };
 
 const text = changesText.quote;
 const typingMillis = 250;
@@ -58,9 +61,10 @@ export function ChangeQuote({ quote, whole = false, title }: { quote: Quote; who
   const nameOf = (term: string): string => asUnits(changesText.terms[term] ?? term, inUnits);
   const end = quote.terms.find(({ term }) => term === 'end_date');
   const sequels = [
-    end?.before !== undefined && termOf(quote, 'auto_renew') === 'true' && text.renews(end.value),
+    quote.renewal !== undefined ? contractText.renewal.agreed(renewalInWords(quote.renewal)) : end?.before !== undefined && termOf(quote, 'auto_renew') === 'true' && text.renews(end.value),
     quote.replaces !== undefined && text.replaces(quote.replaces.from, quote.replaces.terms.map((t) => `${nameOf(t.term)}: ${shown(t.term, t.value, currency)}`).join('; ')),
     ...(quote.ending ?? []).map((other) => (other.add_on ? text.addOnEnds : text.earlierEnds)(other.license_id, other.end_date)),
+    ...(quote.successors ?? []).map((next) => text.successor(next.license_id, next.start_date, next.total === null ? undefined : formatMoney(next.total, currency))),
   ].filter((sentence) => sentence !== false);
   const early = quote.early_seats === true ? ` ${asUnits(text.early(yours), inUnits)}` : '';
   return (

@@ -12,6 +12,7 @@ import { Loading } from '../../parts/Loading';
 import { pricedUnit, unitOf } from '../../parts/metering';
 import { Notice } from '../../parts/Notice';
 import { ProblemAlert } from '../../parts/ProblemAlert';
+import { renewalInWords } from '../../parts/renewal';
 import { meteringSentences, seatSentences } from '../../parts/seat-terms';
 import { weightInWords } from '../../parts/weights';
 import { noSignUps } from '../../server';
@@ -106,7 +107,7 @@ function Offered({ offer: { product, entitlement: e, contract: c }, units }: { o
   const start = formatDay(c.start_date ?? '');
   const contract = [
     c.end_date === null ? words.open(start) : words.term(start, formatDay(c.end_date)),
-    c.auto_renew && words.renews,
+    c.auto_renew && (c.renewal?.renews === true && c.renewal.license_id === undefined ? words.renews : contractText.renewal.agreed(renewalInWords(c.renewal))),
     words.cycles[c.billing_cycle],
     c.billed_until && words.billed(formatDay(c.billed_until)),
     product.version && words.versions(product.version),

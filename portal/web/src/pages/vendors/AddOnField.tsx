@@ -7,7 +7,7 @@ import { changesText } from '../../text/changes';
 import { vendorText as text } from '../../text/vendors';
 import { asWritten, useLicensesOf } from './data';
 import { adopted, sourceOf } from './inherited';
-import { accountOf, addOnsBeside, besideOf, poolTermsOf, type Form } from './license-form';
+import { accountOf, addOnsBeside, besideOf, lastDayBeside, poolTermsOf, type Form } from './license-form';
 import { isPriced } from './terms';
 
 const typingMillis = 300;
@@ -25,9 +25,10 @@ export function AddOnsGoOn({ form }: { form: Form }) {
   if (addOns.length === 0) return null;
   return (
     <Notice mood="warn" title={changesText.form.addOnsGoOn}>
-      {addOns.map(({ license_id: id, entitlement: e, contract: c }) => {
+      {addOns.map((addOn) => {
+        const { license_id: id, entitlement: e } = addOn;
         const figures = { seats: e.commit_qty, amount: e.pricing.commit_fee_monthly, currency: e.pricing.currency, units: e.weights !== undefined };
-        return <Text size="sm" key={id}>{changesText.form.addOnGoesOn(id, figures, c.auto_renew ? undefined : (c.end_date ?? undefined))}</Text>;
+        return <Text size="sm" key={id}>{changesText.form.addOnGoesOn(id, figures, lastDayBeside(form, addOn))}</Text>;
       })}
       <Text size="sm">{changesText.form.endAddOns}</Text>
     </Notice>

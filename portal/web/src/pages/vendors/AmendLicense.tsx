@@ -12,11 +12,12 @@ import { text as shared } from '../../text/common';
 import { vendorText as text } from '../../text/vendors';
 import { asUnits } from '../../text/weights';
 import { amendmentOf, changedIn, consequenceOf, edited, keepsRenewing, mergeInto } from './amend';
-import { DatedQuote } from './ChangeSeats';
+import { DatedQuote, useQuoteOf } from './ChangeSeats';
 import { askLicense, asWritten, type License } from './data';
 import { isTrial } from './inherited';
 import { Scheduled } from './Scheduled';
 import { isMeteringFixed, MeteringFields, SeatFields } from './seat-terms';
+import { AnnulSuccessors, useSuccessors } from './successors';
 import { areTerms, BillingFields, labelOf, PriceFields, SeatCountFields, shown, TermFields, termsOf, totalOf, type Terms } from './terms';
 import { WeightFields } from './WeightFields';
 import { sellsUnits } from './weights';
@@ -44,15 +45,16 @@ export function AmendLicense({ license, onClose }: { license: License; onClose: 
     if (input.renew !== undefined) setChoseRenewal(true);
     setForm((old) => edited(old, was, input, isTrial(license)));
   };
-  const amend = useWrite((body: Schemas['LicenseChange']) => api.PATCH('/api/v1/licenses/{id}', { params: { path: { id } }, body }), {
+  const successors = useSuccessors(useQuoteOf({ id, change }).data);
+  const amend = useWrite(({ body }: { body: Schemas['LicenseChange']; annuls: string[] }) => api.PATCH('/api/v1/licenses/{id}', { params: { path: { id } }, body }), {
     stale: ['licenses', 'overview', 'overage', 'today'],
     done: text.license.amended(id),
     failed: 'self',
-    onSuccess: onClose,
+    onSuccess: (_, { annuls }) => void successors.annul(annuls).then(onClose),
   });
   const send = (): void => {
     setAsked(undefined);
-    if (change !== undefined) amend.mutate(change);
+    if (change !== undefined) amend.mutate({ body: change, annuls: successors.chosen });
   };
   // Who amends sees what is amended: not what it was when the form was opened.
   const look = useWrite(() => askLicense(id, undefined, 'linearizable'), {
@@ -70,7 +72,7 @@ export function AmendLicense({ license, onClose }: { license: License; onClose: 
       else setAsked(asUnits(what, sellsUnits(form)));
     },
   });
-  const ready = change !== undefined;
+  const ready = change !== undefined && !successors.unsure;
   const error = amend.error ?? look.error;
   const wrong = (pointer: string): string | undefined => amend.error?.field(pointer);
   const refused = (pointers: RegExp): boolean => [...(amend.error?.fields.keys() ?? [])].some((pointer) => pointers.test(pointer));
@@ -107,10 +109,11 @@ export function AmendLicense({ license, onClose }: { license: License; onClose: 
           <DatedQuote id={id} change={change} day={corrects ? (day ?? '') : day} onDay={setDay} first={license.scheduled?.from} error={wrong('effective_date') ?? wrong('correct_from')}>
             <Checkbox label={changesText.form.corrects} description={changesText.form.correctsHint} checked={corrects} onChange={(e) => setCorrects(e.currentTarget.checked)} />
           </DatedQuote>
+          <AnnulSuccessors of={successors} renews={form.renew} />
           {error !== null && <ProblemAlert error={error} />}
           <Group justify="flex-end" gap="xs">
             <Button variant="default" onClick={onClose}>{shared.actions.cancel}</Button>
-            <Button type="submit" loading={look.isPending || amend.isPending} disabled={!ready}>{text.license.amend}</Button>
+            <Button type="submit" loading={look.isPending || amend.isPending || successors.busy} disabled={!ready}>{text.license.amend}</Button>
           </Group>
         </Stack>
       </form>

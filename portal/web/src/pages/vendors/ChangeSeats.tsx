@@ -23,10 +23,10 @@ import { Scheduled } from './Scheduled';
 interface Quoted {
   id: string;
   change?: Schemas['LicenseChange' | 'Waiver'] | undefined;
-  instead?: 'revoke' | 'annul' | 'waive';
+  instead?: 'revoke' | 'annul' | 'waive' | undefined;
 }
 
-function useQuoteOf({ id, change, instead }: Quoted) {
+export function useQuoteOf({ id, change, instead }: Quoted) {
   return useQuote([id, change, instead], (signal) => api.POST('/api/v1/licenses/{id}/quote', { params: { path: { id }, query: { instead } }, body: change as Schemas['LicenseChange'], signal }), (change ?? instead) !== undefined);
 }
 

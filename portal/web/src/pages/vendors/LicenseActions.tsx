@@ -1,4 +1,4 @@
-import { Box, Button, Menu, Modal, TextInput } from '@mantine/core';
+import { Box, Button, Menu, Modal, Stack, TextInput } from '@mantine/core';
 import { IconBan, IconChevronDown, IconCopy, IconEdit, IconEraser, IconHistory, IconPlayerPause, IconPlayerPlay, IconRepeat, IconSend } from '@tabler/icons-react';
 import { useState } from 'react';
 import { Link } from 'react-router';
@@ -7,6 +7,7 @@ import { api } from '../../api/client';
 import { useWrite } from '../../api/hooks';
 import { useMay } from '../../api/session';
 import { formatDay } from '../../format';
+import { LiveQuote } from '../../parts/ChangeQuote';
 import { ConfirmByName } from '../../parts/ConfirmByName';
 import { formatDuration } from '../../parts/duration';
 import { today } from '../../parts/period';
@@ -17,9 +18,10 @@ import { salesText } from '../../text/sales';
 import { vendorText as text } from '../../text/vendors';
 import { vendorAuditText } from '../../text/vendors-audit';
 import { AmendLicense } from './AmendLicense';
-import { changeLabel, ChangeSeats, QuoteOf } from './ChangeSeats';
+import { changeLabel, ChangeSeats, QuoteOf, useQuoteOf } from './ChangeSeats';
 import type { License } from './data';
 import { nameOf } from './license-name';
+import { AnnulSuccessors, RenewsAgain, useSuccessors } from './successors';
 
 const stale = ['licenses', 'overview'] as const;
 type Question = 'seats' | 'amend' | 'suspend' | 'revoke' | 'annul';
@@ -38,11 +40,9 @@ export function LicenseActions({ license }: { license: License }) {
   );
   const resume = useWrite(() => api.POST('/api/v1/licenses/{id}/resume', path), { stale, done: text.license.resumed(id) });
   const suspend = useWrite(() => api.POST('/api/v1/licenses/{id}/suspend', path), { stale, done: text.license.suspended(id), failed: 'self', onSuccess: close });
-  const revoke = useWrite(() => api.POST('/api/v1/licenses/{id}/revoke', path), { stale, done: text.license.revoked(id), failed: 'self', onSuccess: close });
   const annul = useWrite(() => api.POST('/api/v1/licenses/{id}/annul', path), { stale, done: contractText.annulDone(id), failed: 'self', onSuccess: close });
   if (!manages) return null;
   const { status } = license;
-  const { revocationGrace } = gracesOf(license.entitlement.seat_terms);
   const inLink = encodeURIComponent(id);
   return (
     <>
@@ -68,15 +68,34 @@ export function LicenseActions({ license }: { license: License }) {
       <ConfirmByName opened={asked === 'suspend'} onClose={close} title={text.license.suspendTitle(name)} name={id} action={text.license.suspend} busy={suspend.isPending} error={suspend.error} onConfirm={() => suspend.mutate(undefined)}>
         {text.license.suspendText}
       </ConfirmByName>
-      <ConfirmByName opened={asked === 'revoke'} onClose={close} title={text.license.revokeTitle(name)} name={id} action={text.license.revoke} busy={revoke.isPending} error={revoke.error} onConfirm={() => revoke.mutate(undefined)}>
-        {revocationGrace === 0 ? text.license.revokeAtOnceText : text.license.revokeText(formatDuration(revocationGrace))}
-        <Box mt="sm"><QuoteOf id={id} instead="revoke" /></Box>
-      </ConfirmByName>
+      <Revoke license={license} opened={asked === 'revoke'} onClose={close} />
       <ConfirmByName opened={asked === 'annul'} onClose={close} title={contractText.annulTitle(name)} name={id} action={contractText.annul} busy={annul.isPending} error={annul.error} onConfirm={() => annul.mutate(undefined)}>
         {contractText.annulText}
         <Box mt="sm"><QuoteOf id={id} instead="annul" /></Box>
+        <RenewsAgain license={license} />
       </ConfirmByName>
     </>
+  );
+}
+
+/** Revokes a license, and annuls those of its successors that the vendor ticks. */
+function Revoke({ license, opened, onClose }: { license: License; opened: boolean; onClose: () => void }) {
+  const id = license.license_id;
+  const quote = useQuoteOf({ id, instead: opened ? 'revoke' : undefined });
+  const successors = useSuccessors(quote.data);
+  const close = (): void => {
+    successors.choose([]);
+    onClose();
+  };
+  const revoke = useWrite((_annuls: string[]) => api.POST('/api/v1/licenses/{id}/revoke', { params: { path: { id } } }), {
+    stale, done: text.license.revoked(id), failed: 'self', onSuccess: (_, annuls) => void successors.annul(annuls).then(close),
+  });
+  const { revocationGrace } = gracesOf(license.entitlement.seat_terms);
+  return (
+    <ConfirmByName opened={opened} onClose={close} title={text.license.revokeTitle(nameOf(license))} name={id} action={text.license.revoke} busy={revoke.isPending || successors.busy} error={revoke.error} onConfirm={() => revoke.mutate(successors.chosen)}>
+      {revocationGrace === 0 ? text.license.revokeAtOnceText : text.license.revokeText(formatDuration(revocationGrace))}
+      <Stack mt="sm" gap="sm"><LiveQuote quote={quote} /><AnnulSuccessors of={successors} /></Stack>
+    </ConfirmByName>
   );
 }
 

@@ -1,4 +1,4 @@
-import { Box } from '@mantine/core';
+import { Box, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useMemo, useState } from 'react';
 
@@ -12,6 +12,7 @@ import { currencyFact, DataTable, type BulkAction, type Column } from '../../par
 import { InboxAction } from '../../parts/Inbox';
 import { PageHeader } from '../../parts/PageHeader';
 import { addDays, today } from '../../parts/period';
+import { renewalInWords } from '../../parts/renewal';
 import { StatusBadge } from '../../parts/StatusBadge';
 import { useFilters, type Filter } from '../../parts/UrlFilters';
 import { salesText } from '../../text/sales';
@@ -39,7 +40,7 @@ const filters: readonly Filter[] = [
 
 const renewAutomatically: BulkAction<Row> = {
   label: text.automatic, question: text.automaticQuestion, text: text.automaticText, done: text.automaticDone, stale: ['licenses', 'today'],
-  applies: (r) => r.sequel === 'ends',
+  applies: (r) => r.couldRenew,
   run: (r) => api.PATCH('/api/v1/licenses/{id}', { params: { path: { id: r.license.license_id } }, body: { contract: { auto_renew: true } } }),
 };
 
@@ -92,10 +93,17 @@ function usePeaks() {
   });
 }
 
-const moods = { ends: 'warn', ended: 'bad', renews: 'quiet', renewed: 'good' } as const satisfies Record<Sequel, string>;
+const moods = { ends: 'warn', ended: 'bad', renews: 'quiet', renewed: 'good', gap: 'warn' } as const satisfies Record<Sequel, string>;
 
 function Sequel({ sequel }: { sequel: Sequel }) {
   return <StatusBadge status={sequel} mood={moods[sequel]} label={text.states[sequel]} />;
+}
+
+/** What the badge leaves open: when the next license begins, or what stands in the way of a renewal. */
+function noteOf({ license: { contract: { renewal } }, next, sequel }: Renewal): string | undefined {
+  if (sequel === 'renewed') return undefined;
+  if (next !== undefined) return text.nextFrom(formatDay(next.contract.start_date ?? ''));
+  return (renewal?.reason ?? 'off') === 'off' && renewal?.license_id === undefined ? undefined : renewalInWords(renewal);
 }
 
 const facts: readonly Column<Row>[] = [
@@ -111,7 +119,7 @@ const facts: readonly Column<Row>[] = [
     ),
   },
   { accessor: 'end', title: text.ends, date: true, wide: true, render: (r) => <TwoLines below={text.left(r.days)}>{formatDay(r.end)}</TwoLines> },
-  { accessor: 'sequel', title: text.sequel, wide: true, value: (r) => text.states[r.sequel], render: (r) => <Sequel sequel={r.sequel} /> },
+  { accessor: 'sequel', title: text.sequel, wide: true, value: (r) => text.states[r.sequel], render: (r) => <><Sequel sequel={r.sequel} /><Text size="xs" c="dimmed" maw={220}>{noteOf(r)}</Text></> },
   {
     accessor: 'fee', title: salesText.perMonth, number: true, wide: true, value: (r) => r.license.entitlement.pricing.commit_fee_monthly,
     also: [{ title: salesText.twelveMonths, value: (r) => r.revenue }, currencyFact((r) => r.license.entitlement.pricing.currency)],
@@ -126,11 +134,11 @@ const facts: readonly Column<Row>[] = [
 ];
 
 function actions(onAmend: (license: License) => void): Column<Row> {
-  return actionColumn(({ license, next, sequel }) => (
+  return actionColumn(({ license, next, sequel, days }) => (
     <>
       {next !== undefined && <InboxAction to={licensePath(next.license_id)}>{text.next}</InboxAction>}
       {next === undefined && <InboxAction to={`/licenses/new?renew=${encodeURIComponent(license.license_id)}`}>{text.renew}</InboxAction>}
-      {next === undefined && sequel !== 'ended' && <Box visibleFrom="sm"><InboxAction onClick={() => onAmend(license)}>{salesText.amend}</InboxAction></Box>}
+      {sequel !== 'renewed' && days >= 0 && <Box visibleFrom="sm"><InboxAction onClick={() => onAmend(license)}>{salesText.amend}</InboxAction></Box>}
     </>
   ));
 }

@@ -12,6 +12,10 @@ test('an amendment has what was changed, and nothing else', () => {
   expect(changeOf({ ...was, renew: false, end: '2027-12-31' }, was)).toEqual({ contract: { auto_renew: false, end_date: '2027-12-31' } });
 });
 
+test('an end that moves states whether the license renews', () => {
+  expect(changeOf({ ...was, end: '2026-06-30' }, was)).toEqual({ contract: { auto_renew: true, end_date: '2026-06-30' } });
+});
+
 const unnamed = { day: undefined, corrects: false, scheduled: undefined };
 
 test('a day is sent only if the vendor has named it', () => {

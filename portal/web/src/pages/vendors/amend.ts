@@ -14,6 +14,8 @@ export function changedIn(form: Terms, was: Terms): (keyof Terms)[] {
 export function changeOf(form: Terms, was: Terms): Schemas['LicenseChange'] {
   const body = bodyOf(form);
   const change: Schemas['LicenseChange'] = differing(body, bodyOf(was)) ?? {};
+  // Left out, an earlier end would turn the renewal off.
+  if (form.end !== was.end && form.end !== '') change.contract = { ...change.contract, auto_renew: form.renew };
   const whole = {
     // Left out, the named users would follow the committed seats.
     ...(form.commit !== was.commit && was.namedUsers !== 0 && { seat_terms: { ...change.entitlement?.seat_terms, named_users: Number(form.namedUsers) } }),

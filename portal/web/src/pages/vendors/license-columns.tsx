@@ -62,7 +62,7 @@ const opportunity: Column<License> = { accessor: 'crm_opportunity_id', title: te
 
 const details: readonly Column<License>[] = [
   { accessor: 'start', title: text.generate.start, optional: true, date: true, value: (l) => l.contract.start_date, render: (l) => l.contract.start_date && formatDay(l.contract.start_date) },
-  { accessor: 'renews', title: text.license.renew, optional: true, value: (l) => (l.contract.auto_renew ? tableText.yes : tableText.no) },
+  { accessor: 'renews', title: text.license.renew, optional: true, value: (l) => (l.contract.renewal?.renews === true ? tableText.yes : tableText.no) },
   { accessor: 'add_on', title: seatsText.addOn, optional: true, value: (l) => (l.add_on === true ? tableText.yes : tableText.no) },
   { accessor: 'commit', title: listsText.committed, optional: true, number: true, value: (l) => l.entitlement.commit_qty },
   {

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 
 import type { License } from './data';
-import { besideOf, lacking, newForm, poolTermsOf, renewalOf, requestOf } from './license-form';
+import { addOnsBeside, besideOf, lacking, newForm, poolTermsOf, renewalOf, requestOf } from './license-form';
 
 function license(start: string, end: string, more: Partial<License> = {}): License {
   return {
@@ -27,6 +27,22 @@ test('an add-on takes metering and currency from a license of its own time', () 
   expect(besideOf(form, [...others, current])).toBe(current);
   expect(besideOf({ ...form, productId: 'cam' }, [current])).toBeUndefined();
   expect(poolTermsOf(current)).toEqual({ currency: 'CHF', unit: 'seatHour', freeMinutes: 5, included: 2 });
+});
+
+function wanting(renewal: License['contract']['renewal'], more: Partial<License> = {}): License {
+  const l = license('2027-01-01', '2027-12-31', more);
+  return { ...l, contract: { ...l.contract, auto_renew: true, renewal } };
+}
+
+test('a license is beside a later one only as far as it renews', () => {
+  const form = newForm({ crm: 'ACC-1', productId: 'cad', start: '2028-01-01', end: '2028-12-31' });
+  const bridge = wanting({ renews: true, end_date: '2028-03-31', license_id: 'next' });
+  expect(besideOf(form, [wanting({ renews: false, reason: 'successor', license_id: 'next' }), bridge])).toBe(bridge);
+  expect(besideOf({ ...form, start: '2028-04-01' }, [bridge])).toBeUndefined();
+
+  const alone = wanting({ renews: false, reason: 'no_license' }, { add_on: true });
+  expect(addOnsBeside(form, [alone, wanting({ renews: false, reason: 'leaving' }, { add_on: true })])).toEqual([alone]);
+  expect(addOnsBeside({ ...form, start: '2028-01-02' }, [alone])).toEqual([]);
 });
 
 test('a new customer needs only a name, of which no ID is guessed', () => {

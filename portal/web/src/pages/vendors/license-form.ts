@@ -3,7 +3,7 @@
 import type { Schemas } from '../../api/client';
 import { fitsCurrency, isNumber } from '../../numbers';
 import { pricedUnit } from '../../parts/metering';
-import { today } from '../../parts/period';
+import { addDays, today } from '../../parts/period';
 import { vendorText as text } from '../../text/vendors';
 import { asWritten, type License } from './data';
 import { statedTerms, type Inherited } from './inherited';
@@ -84,9 +84,19 @@ export function requestOf(f: Form): Body {
   };
 }
 
-function inForceWith(f: Form, { status, product, customer, contract: c }: License): boolean {
+/** A license's last day after its renewals, once the form's license is sold; undefined if it goes on. */
+export function lastDayBeside(f: Form, { add_on: addOn, contract: { end_date: end, auto_renew: wanted, renewal } }: License): string | undefined {
+  if (end === null || (renewal?.renews === true && renewal.license_id === undefined)) return undefined;
+  const last = renewal?.end_date ?? end;
+  // The server can't know yet of the license that such an add-on lacks.
+  const lacksLicense = addOn === true && wanted && (renewal?.renews === true || renewal?.reason === 'no_license');
+  return lacksLicense && !f.addOn && f.start <= addDays(last, 1) ? undefined : last;
+}
+
+function inForceWith(f: Form, l: License): boolean {
+  const { status, product, customer, contract: c } = l;
   return status !== 'revoked' && status !== 'expired' && product.id === f.productId.trim() && customer.crm_account_id === accountOf(f)
-    && (c.start_date ?? '') <= f.end && (c.end_date === null || c.auto_renew || c.end_date >= f.start);
+    && (c.start_date ?? '') <= f.end && (lastDayBeside(f, l) ?? f.start) >= f.start;
 }
 
 /** A license of the customer that an add-on would be in force with. */

@@ -7,6 +7,7 @@ import { decimalsOf, fitsCurrency, isNumber, type Typed } from '../../numbers';
 import { pricedUnit } from '../../parts/metering';
 import { NumberField } from '../../parts/NumberField';
 import { addDays, today } from '../../parts/period';
+import { renewalInWords } from '../../parts/renewal';
 import { contractText } from '../../text/contracts';
 import { salesText } from '../../text/sales';
 import { vendorText as text } from '../../text/vendors';
@@ -105,7 +106,7 @@ export function factsOf(license: License) {
   ] as const).filter(([, value]) => value !== undefined);
   return {
     entitlement: [fact('version'), [labelOf('total', t), formatCount(totalOf(t))] as const, fact('commit'), fact('overage'), fact('fee'), fact('use', text.license.use(pricedUnit(t.unit, sellsUnits(t))))],
-    contract: [[text.license.period, `${shown('start', t)} – ${end}`] as const, fact('renew', text.license.renew), fact('cycle', text.license.cycle), ...billing],
+    contract: [[text.license.period, `${shown('start', t)} – ${end}`] as const, [text.license.renew, renewalInWords(license.contract.renewal)] as const, fact('cycle', text.license.cycle), ...billing],
   };
 }
 
