@@ -241,7 +241,7 @@ func (v view) shortage(l *supply.License, now int64, c *license.Concern) error {
 		c.Waiting = p.Lacking()
 		c.Full = p.Occupied().InUse() > 0 && !slices.ContainsFunc(p.InForce(), func(one *supply.License) bool {
 			shown := v.state.engine.Decider.ShownWith(one, its[one])
-			return shown.Available() > 0 && (one == l || one.Seats.NamedUsers == 0)
+			return shown.Available() > 0 && (one == l || !one.ForNamed())
 		})
 	}
 	today := usage.Day.Number(now)

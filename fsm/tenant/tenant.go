@@ -51,7 +51,7 @@ func (m *Machine) applyTenant(name core.TenantID, p *license.PutTenant) (*licens
 func (s *state) newTenant(name core.TenantID, number uint32) *tenant {
 	t := &tenant{name: name}
 	t.Tenant = seats.NewTenant(t, number, &t.users)
-	t.Rules.Format = &s.Format
+	t.Rules.Format, t.Format = &s.Format, &s.Format
 	return t
 }
 

@@ -52,8 +52,12 @@ func (d *Draft) inherit(heir *directory.License, fields license.AmendFields, sou
 }
 
 // heirs returns the licenses that change because they inherit terms that one changes. They get no item: they follow again if
-// that change is accepted or refused.
+// that change is accepted or refused. An add-on that gets its first committed seats is an heir itself, and changes in place.
 func (d *Draft) heirs(was, next *directory.License) (all []*directory.License) {
+	if next.Terms.AddOn {
+		d.inheritPlaces(was, next)
+		return nil
+	}
 	had, kept := d.inForce(was), d.inForce(next)
 	changed := differences(&was.Terms, &next.Terms) | differences(&had, &kept) | differences(&kept, &next.Terms)
 	if changed&license.AmendCommitQty != 0 && next.Terms.Seats.NamedUsers == placesFor(&was.Terms, next.Terms.CommitQty) { // they only follow the seats
@@ -73,6 +77,17 @@ func (d *Draft) heirs(was, next *directory.License) (all []*directory.License) {
 	return all
 }
 
+// inheritPlaces gives an add-on that had no committed seats, and so no places of its own, those in proportion to its license.
+func (d *Draft) inheritPlaces(was, next *directory.License) {
+	first := was.Terms.CommitQty == 0 && next.Terms.CommitQty > 0 || d.inForce(was).CommitQty == 0 && d.inForce(next).CommitQty > 0
+	if !first || next.Deal.Inherited&license.AmendNamedUsers == 0 {
+		return
+	}
+	if from := d.source(next, max(next.Terms.StartMillis, d.Now)); from != nil {
+		d.inherit(next, license.AmendNamedUsers, from)
+	}
+}
+
 // withTerms returns a contract with some fields of another. Named places that are left out follow the committed seats.
 func withTerms(c license.Contract, fields license.AmendFields, to *license.Contract) license.Contract {
 	next := c.Amended(fields, to)
@@ -83,7 +98,7 @@ func withTerms(c license.Contract, fields license.AmendFields, to *license.Contr
 }
 
 // placesFor returns a contract's named places in proportion to other committed seats, rounded up. Without committed
-// seats there is no proportion, and the places stay.
+// seats there is no proportion, and the places stay: the tenant's group doesn't count those that such an add-on has inherited.
 func placesFor(c *license.Contract, seats int64) int32 {
 	places := int64(c.Seats.NamedUsers)
 	if c.CommitQty == 0 || seats == 0 {

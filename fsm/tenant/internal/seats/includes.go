@@ -35,7 +35,7 @@ func includes(l *supply.License, a *rules.Requester) bool {
 	var kept rules.Places
 	for _, o := range p.InForce() {
 		if o != l && wouldName(l, a.Person) {
-			kept.Add(in, a, includeList(o), int(o.Seats.NamedUsers))
+			kept.Add(in, a, includeList(o), o.OwnPlaces())
 		}
 	}
 	return includeList(l).Includes(in, a) && !kept.Need(in, p.places()-len(p.index.named), maps.Keys(p.index.named), len(p.index.named))

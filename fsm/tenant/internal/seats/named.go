@@ -27,7 +27,7 @@ type NamedUser struct {
 // hasPlaceFor reports whether a license is open to all users, or the user is named in its pool or can be. If the list is longer than the
 // licenses allow, only the users who were named first count.
 func hasPlaceFor(l *supply.License, user string) bool {
-	if l.Seats.NamedUsers == 0 {
+	if !l.ForNamed() {
 		return true
 	}
 	p, ix := PoolOf(l), PoolOf(l).indexed()
@@ -79,14 +79,14 @@ func (p *Pool) promisedNames(user string) int {
 
 // wouldName reports whether a seat of a license would take a place among the named users for somebody.
 func wouldName(l *supply.License, user string) bool {
-	return l.Seats.NamedUsers > 0 && (PoolOf(l).index == nil || PoolOf(l).index.named[PoolOf(l).listed(user)] == nil)
+	return l.ForNamed() && (PoolOf(l).index == nil || PoolOf(l).index.named[PoolOf(l).listed(user)] == nil)
 }
 
 // sparingNames puts the licenses for named users last, unless a user is named already.
 func (p *Pool) sparingNames(licenses []*supply.License, user string) []*supply.License {
 	if len(licenses) > 1 && p.MaxNamed() > 0 && p.index.named[p.listed(user)] == nil {
 		slices.SortStableFunc(licenses, func(a, b *supply.License) int {
-			return container.TrueFirst(a.Seats.NamedUsers == 0, b.Seats.NamedUsers == 0)
+			return container.TrueFirst(!a.ForNamed(), !b.ForNamed())
 		})
 	}
 	return licenses
@@ -96,7 +96,7 @@ func (p *Pool) sparingNames(licenses []*supply.License, user string) []*supply.L
 func (lg *Ledger) nameFor(l *Lease) {
 	p := l.pool
 	if p.MaxNamed() > 0 && len(p.index.named) < p.places() &&
-		slices.ContainsFunc(l.allocations(), func(s stored.Allocation) bool { return p.tenant.License(s.License).Seats.NamedUsers > 0 }) {
+		slices.ContainsFunc(l.allocations(), func(s stored.Allocation) bool { return p.tenant.License(s.License).ForNamed() }) {
 		lg.name(p, p.listed(l.requester().Person), lg.Now)
 	}
 }
@@ -119,11 +119,14 @@ func (lg *Ledger) unname(p *Pool, u *NamedUser) {
 // mostNamed returns the maximum number of named users of a license's pool, and the days for which each must stay. These come from
 // the licenses in force, if any of them has named users.
 func mostNamed(l *supply.License) (names int, days int64) {
-	if PoolOf(l).MaxNamed() == 0 || l.Seats.NamedUsers == 0 {
+	if !l.ForNamed() {
+		return 0, int64(l.Seats.NamedChangeDays)
+	}
+	if PoolOf(l).MaxNamed() == 0 {
 		return int(l.Seats.NamedUsers), int64(l.Seats.NamedChangeDays)
 	}
 	for _, one := range PoolOf(l).InForce() {
-		if one.Seats.NamedUsers > 0 {
+		if one.ForNamed() {
 			days = max(days, int64(one.Seats.NamedChangeDays))
 		}
 	}
@@ -227,7 +230,7 @@ func (ps *Pools) namedBy(t *Tenant, id core.LicenseID) (l *supply.License, code 
 	switch {
 	case l == nil:
 		return nil, core.NotFound, core.WhyLicenseMissing.Text()
-	case l.Seats.NamedUsers == 0:
+	case !l.ForNamed():
 		return nil, core.InvalidField, core.WhyNoNamedUsers.Text()
 	}
 	ps.catchUp(l)
@@ -285,7 +288,7 @@ func (ps *Pools) rename(l *supply.License, add []string, leaving []*NamedUser, a
 func (p *Pool) NamedUntil(u *NamedUser) (l *supply.License, until int64) {
 	l = p.tenant.License(p.Number())
 	for _, one := range slices.Concat(p.Licenses(), p.InForce()) {
-		if one.Seats.NamedUsers > 0 {
+		if one.ForNamed() {
 			l = one
 		}
 	}

@@ -85,7 +85,7 @@ func (d Decider) freeBy(l *supply.License, id core.UserID, f *rules.Match, own [
 func (d Decider) FreeAround(watched *supply.License) (first license.FreeSeats, all core.Pool) {
 	for _, l := range PoolOf(watched).InForce() {
 		free := d.FreeSeats(l, "")
-		forOthers := l != watched && watched.Serving() && l.Seats.NamedUsers > 0
+		forOthers := l != watched && watched.Serving() && l.ForNamed()
 		if free.Commit+free.Overage == 0 || !l.InForce(d.Now) || forOthers {
 			continue
 		}
@@ -128,7 +128,7 @@ func (d Decider) NextOutcome(l *supply.License, now int64) (outcome string, by *
 
 // isNarrower reports whether a license may refuse somebody whom another would serve.
 func isNarrower(l, than *supply.License) bool {
-	byNames := l.Seats.NamedUsers > 0 && than.Seats.NamedUsers == 0
+	byNames := l.ForNamed() && !than.ForNamed()
 	byVersions := l.Versions != nil && l.Constraint != than.Constraint
 	return includeList(l) != nil || byNames || byVersions
 }

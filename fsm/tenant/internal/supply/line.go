@@ -25,6 +25,7 @@ type Line struct {
 	lead     *License         // stands for the pool: one in force, or else the latest
 	limit    core.Entitlement // the sum of force
 	named    int              // how many named users there may be
+	stated   int              // the same before addOnsShareNames
 	Boundary int64            // when the next license begins or ends
 	GraceEnd int64            // when a meter of hours next stops for a license whose grace is over
 	Last     *License         // the license after whose end none is in force; nil: no such end is ahead
@@ -45,7 +46,7 @@ func (p *Line) Unite(licenses []*License) {
 func (p *Line) Survey() {
 	at := p.SettledMillis
 	p.findSuccessors()
-	p.force, p.lead, p.limit, p.named, p.Boundary = p.force[:0], nil, core.Entitlement{}, 0, calendar.Never
+	p.force, p.lead, p.limit, p.stated, p.Boundary = p.force[:0], nil, core.Entitlement{}, 0, calendar.Never
 	for _, l := range p.licenses {
 		l.serving = !p.pooled || l.InForce(at) && !l.Superseded(at)
 		if l.serving {
@@ -53,12 +54,13 @@ func (p *Line) Survey() {
 			p.limit.Total += l.Total
 			p.limit.CommitQty += l.CommitQty
 			p.limit.MaxOverage += l.Entitlement().OverageCapacity()
-			p.named += int(l.Seats.NamedUsers)
+			p.stated += int(l.Seats.NamedUsers)
 		}
 		if p.lead == nil || l.leads(p.lead, at) {
 			p.lead = l
 		}
 	}
+	p.named = p.countPlaces()
 	// The most restricted seats are taken first.
 	slices.SortStableFunc(p.force, func(a, b *License) int {
 		return cmp.Or(container.TrueFirst(a.Seats.NamedUsers > 0, b.Seats.NamedUsers > 0), container.TrueFirst(a.Versions != nil, b.Versions != nil),
@@ -227,9 +229,6 @@ func (p *Line) Lead() *License { return p.lead }
 
 // Limit returns the sum of the licenses in force.
 func (p *Line) Limit() core.Entitlement { return p.limit }
-
-// MaxNamed returns how many named users the pool may have.
-func (p *Line) MaxNamed() int { return p.named }
 
 // Merged reports whether the pool has all licenses of its product, as pools do from format 3 on.
 func (p *Line) Merged() bool { return p.pooled }

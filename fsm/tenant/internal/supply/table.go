@@ -22,6 +22,7 @@ type Table struct {
 	LicenseOrder    []*License                    // by id
 	MinClients      []*keys.MinClient             // ordered by number, which is creation order
 	Usual           Usual
+	Format          *fsm.Format // the machine's
 }
 
 // Use notes the license that a checkout has used.
