@@ -252,8 +252,8 @@ func (z *AddPasskey) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Adjust) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 7
-	o = append(o, 0x97)
+	// array header, size 8
+	o = append(o, 0x98)
 	o = msgp.AppendBytes(o, (z.ID)[:])
 	o = msgp.AppendString(o, string(z.VendorID))
 	o = msgp.AppendString(o, string(z.LicenseID))
@@ -261,6 +261,7 @@ func (z *Adjust) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendUint64(o, z.Sequence)
 	o = msgp.AppendInt64(o, z.Uses)
 	o = msgp.AppendString(o, z.Reason)
+	o = msgp.AppendInt64(o, z.CommittedMillis)
 	return
 }
 
@@ -272,52 +273,86 @@ func (z *Adjust) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 7 {
-		err = msgp.ArrayError{Wanted: 7, Got: zb0001}
-		return
-	}
-	bts, err = msgp.ReadExactBytes(bts, (z.ID)[:])
-	if err != nil {
-		err = msgp.WrapError(err, "ID")
-		return
-	}
-	{
-		var zb0002 string
-		zb0002, bts, err = msgp.ReadStringBytes(bts)
+	for zb0001 > 0 {
+		bts, err = msgp.ReadExactBytes(bts, (z.ID)[:])
 		if err != nil {
-			err = msgp.WrapError(err, "VendorID")
+			err = msgp.WrapError(err, "ID")
 			return
 		}
-		z.VendorID = core.VendorID(zb0002)
-	}
-	{
-		var zb0003 string
-		zb0003, bts, err = msgp.ReadStringBytes(bts)
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0002 string
+			zb0002, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "VendorID")
+				return
+			}
+			z.VendorID = core.VendorID(zb0002)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		{
+			var zb0003 string
+			zb0003, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "LicenseID")
+				return
+			}
+			z.LicenseID = core.LicenseID(zb0003)
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Month, bts, err = msgp.ReadUint32Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "LicenseID")
+			err = msgp.WrapError(err, "Month")
 			return
 		}
-		z.LicenseID = core.LicenseID(zb0003)
-	}
-	z.Month, bts, err = msgp.ReadUint32Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Month")
-		return
-	}
-	z.Sequence, bts, err = msgp.ReadUint64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Sequence")
-		return
-	}
-	z.Uses, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Uses")
-		return
-	}
-	z.Reason, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Reason")
-		return
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Sequence, bts, err = msgp.ReadUint64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Sequence")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Uses, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Uses")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.Reason, bts, err = msgp.ReadStringBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Reason")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		z.CommittedMillis, bts, err = msgp.ReadInt64Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "CommittedMillis")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
+		for ; zb0001 > 0; zb0001-- {
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
 	}
 	o = bts
 	return
@@ -325,7 +360,7 @@ func (z *Adjust) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Adjust) Msgsize() (s int) {
-	s = 1 + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.Uint32Size + msgp.Uint64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.Reason)
+	s = 1 + msgp.ArrayHeaderSize + (16 * (msgp.ByteSize)) + msgp.StringPrefixSize + len(string(z.VendorID)) + msgp.StringPrefixSize + len(string(z.LicenseID)) + msgp.Uint32Size + msgp.Uint64Size + msgp.Int64Size + msgp.StringPrefixSize + len(z.Reason) + msgp.Int64Size
 	return
 }
 

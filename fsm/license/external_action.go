@@ -56,7 +56,7 @@ type MinClientVersion struct {
 
 // Adjust reverses uses of an overage record. Idempotent by ID.
 //
-//msgp:tuple Adjust
+//msgp:vartuple Adjust
 type Adjust struct {
 	ID        [16]byte
 	VendorID  core.VendorID  // must be the license's vendor
@@ -65,6 +65,9 @@ type Adjust struct {
 	Sequence  uint64         // of the record
 	Uses      int64          // to reverse
 	Reason    string         // for the tenant's audit log
+	// CommittedMillis is the time of a charge whose seats have turned out to be committed, so that its period's peak no
+	// longer counts them as paid for. 0: the uses are waived, and stay paid.
+	CommittedMillis int64 `since:"6"`
 }
 
 // Reprice lowers the price of a license's overage records: for each dearer one, what is left of its uses is

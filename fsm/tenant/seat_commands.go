@@ -108,7 +108,7 @@ func byEngine[P, R any](do func(*seats.Engine, *seats.Tenant, P) (R, error)) fun
 }
 
 func (m *Machine) applyAdjust(t *tenant, p *license.Adjust) (*license.AdjustResult, error) {
-	return m.state.engine.Charges.Of(&t.Tenant).Adjust(p)
+	return m.state.engine.Adjust(&t.Tenant, p)
 }
 
 func (m *Machine) applyReprice(t *tenant, p *license.Reprice) (*license.Ack, error) {

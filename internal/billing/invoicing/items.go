@@ -25,13 +25,9 @@ func ReadNeeded(ctx context.Context, r *shard.Reader, d *deal.Draft, l *director
 	first := max(license.PeriodAt(license.ByHour, max(item.FromMillis, mailed)), last-core.MaxHeatmapDays*24)
 	use := deal.Use{}
 	for _, o := range append([]*directory.License{l}, d.Alternatives(l)...) {
-		for from := first; from <= last; from += core.MaxAnalyticsHours {
-			ask := &license.GetSeries{LicenseID: o.ID, Grain: license.ByHour, From: from, To: min(from+core.MaxAnalyticsHours, last+1)}
-			hours, err := shard.FromAccount(ctx, r, l.TenantID, license.QuerySeries, ask)
-			if err != nil {
-				return false, err
-			}
-			use[o.ID] = append(use[o.ID], hours.Points...)
+		var err error
+		if use[o.ID], err = ReadHours(ctx, r, o, first, last); err != nil {
+			return false, err
 		}
 		if len(use[l.ID]) == 0 {
 			return false, nil
@@ -40,46 +36,56 @@ func ReadNeeded(ctx context.Context, r *shard.Reader, d *deal.Draft, l *director
 	return d.Needed(l, item, use), nil
 }
 
-// RefuseUnneeded has a draft refuse what no checkout has needed of the items that were open at a time, except for those that save money.
+// ReadHours returns a license's use from one hour to another, both included.
+func ReadHours(ctx context.Context, r *shard.Reader, l *directory.License, first, last uint32) (all []license.SeriesPoint, err error) {
+	for from := first; from <= last; from += core.MaxAnalyticsHours {
+		ask := &license.GetSeries{LicenseID: l.ID, Grain: license.ByHour, From: from, To: min(from+core.MaxAnalyticsHours, last+1)}
+		hours, err := shard.FromAccount(ctx, r, l.TenantID, license.QuerySeries, ask)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, hours.Points...)
+	}
+	return all, nil
+}
+
+// RefuseUnneeded has a draft refuse what no checkout had needed of the items that were open at a time, except for those that save money.
 func RefuseUnneeded(ctx context.Context, r *shard.Reader, d *deal.Draft, at int64) error {
 	for i := range d.Original {
 		d.License(d.Original[i].ID).Before = nil // it is about to end, whatever becomes of an amendment
 	}
 	for i := range d.Original {
 		l := d.License(d.Original[i].ID)
+		var unneeded []directory.Item
 		for _, item := range deal.OpenItems(l, at) {
-			if _, open := deal.OpenItem(l, deal.Name(&item), at); !open || item.Kind == core.ItemRenewal || l.Synced == 0 || saves(d, l, &item, at) {
+			if item.Kind == core.ItemRenewal || l.Synced == 0 {
 				continue
 			}
-			needed, err := ReadNeeded(ctx, r, d, l, &item)
+			then := deal.New(d.After(), at)
+			needed, err := ReadNeeded(ctx, r, then, then.License(l.ID), &item)
 			if err != nil {
 				return err
 			}
-			if needed {
-				continue
+			if !needed {
+				unneeded = append(unneeded, item)
 			}
-			if refusal := d.Refuse(l.ID, deal.Name(&item), at, false); refusal != nil {
-				return &shard.Refusal{Code: refusal.Code, Detail: refusal.Detail}
-			}
+		}
+		if refusal := d.RefuseAll(l.ID, unneeded, at, func(l *directory.License) int64 { return feesOfLeaver(l, at) }); refusal != nil {
+			return &shard.Refusal{Code: refusal.Code, Detail: refusal.Detail}
 		}
 	}
 	return nil
 }
 
-// saves reports whether a tenant that leaves at a time would owe more if it refused an item.
-func saves(d *deal.Draft, l *directory.License, item *directory.Item, at int64) bool {
-	term := billing.Range{Start: billing.DayAt(l.Terms.StartMillis), End: billing.DayAt(l.BoundUntil(at) - 1).Month().Last()}
-	owed := func(l *directory.License) int64 {
-		c := contractOf(l, "")
-		c.Renews = false
-		minor, err := billing.CommitFeeTotal(&c, term)
-		if err != nil {
-			return math.MaxInt64
-		}
-		return minor
+// feesOfLeaver returns all commit fees of a license whose tenant leaves at a time.
+func feesOfLeaver(l *directory.License, at int64) int64 {
+	c := contractOf(l, "")
+	c.Renews = false
+	minor, err := billing.CommitFeeTotal(&c, billing.Range{Start: c.Start, End: billing.DayAt(l.BoundUntil(at) - 1).Month().Last()})
+	if err != nil {
+		return math.MaxInt64
 	}
-	without := deal.New(d.After(), d.Now)
-	return without.Refuse(l.ID, deal.Name(item), at, false) == nil && owed(without.License(l.ID)) > owed(l)
+	return minor
 }
 
 // withoutUnneeded returns a tenant's licenses as they are after RefuseUnneeded, in another order.

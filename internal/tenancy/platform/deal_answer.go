@@ -36,21 +36,28 @@ func RefuseItem(ctx context.Context, s *shard.Shard, id core.LicenseID, name str
 		return err
 	})
 	if changed.Replayed = !open; err == nil {
-		err = repriceRefused(ctx, s, &changed.License, s.Now().UnixMilli()-deal.Window)
+		err = creditRefused(ctx, s, &changed.License, s.Now().UnixMilli()-deal.Window)
 	}
 	return changed, written, err
 }
 
-// repriceRefused lets the overage since the first day of amendments that were refused at a time or later cost no more than
-// before them. After an error it can be repeated.
-func repriceRefused(ctx context.Context, s *shard.Shard, l *directory.License, since int64) error {
+// creditRefused corrects the overage of amendments that were refused at a time or later: it has no seats that are committed
+// again, and no higher price than before them. After an error it can be repeated.
+func creditRefused(ctx context.Context, s *shard.Shard, l *directory.License, since int64) error {
 	for _, item := range l.Deal.Items {
-		if item.RefusedMillis < since || !deal.Reprices(l, &item) {
+		if item.RefusedMillis < since {
 			continue
 		}
-		until := item.RefusedMillis + time.Minute.Milliseconds() // by when the tenant's group has the earlier price
-		if err := RepriceOverage(ctx, s, l, item.FromMillis, until, item.Before.OverageFeeMinor); err != nil {
-			return err
+		until := item.RefusedMillis + time.Minute.Milliseconds() // by when the tenant's group has the earlier terms
+		if deal.Cuts(l, &item) {
+			if err := shrinkOverage(ctx, s, l, &item, until); err != nil {
+				return err
+			}
+		}
+		if deal.Reprices(l, &item) {
+			if err := RepriceOverage(ctx, s, l, item.FromMillis, until, item.Before.OverageFeeMinor); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -64,33 +71,48 @@ func refuse(ctx context.Context, r *shard.Reader, d *deal.Draft, id core.License
 			return false, err
 		}
 	}
-	return needed, refusalOf(d.Refuse(id, name, d.Now, needed))
+	return needed, refusalOf(d.Decline(id, name, d.Now, needed))
 }
 
 // refuseUnneeded refuses what no checkout has needed of the items that a tenant could refuse at a time, as it ends the
 // licenses of a vendor, or of all. The sagas tell its group.
 func refuseUnneeded(ctx context.Context, s *shard.Shard, tenant core.TenantID, vendor core.VendorID, at int64) error {
-	list := directory.ListLicenses{TenantID: tenant, VendorID: vendor, OpenMillis: at - deal.Window, Limit: core.MaxListLimit}
-	done := map[core.LicenseID]bool{}
+	since, done := at-deal.Window, map[core.LicenseID]bool{}
+	err := eachListed(ctx, s, directory.ListLicenses{TenantID: tenant, VendorID: vendor, OpenMillis: since}, func(l *directory.License) error {
+		if done[l.ID] {
+			return nil
+		}
+		d, _, err := store(ctx, s, &directory.GetProduct{ID: l.ID}, false, func(d *deal.Draft) error {
+			return invoicing.RefuseUnneeded(ctx, s.NewReader(fromLeaders), d, at)
+		})
+		if err != nil {
+			return err
+		}
+		for i := range d.Original {
+			done[d.Original[i].ID] = true
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	// These include what an attempt that failed has refused.
+	return eachListed(ctx, s, directory.ListLicenses{TenantID: tenant, VendorID: vendor, RefusedMillis: since}, func(l *directory.License) error {
+		return creditRefused(ctx, s, l, since)
+	})
+}
+
+// eachListed visits the licenses of all pages of a list.
+func eachListed(ctx context.Context, s *shard.Shard, list directory.ListLicenses, visit func(*directory.License) error) error {
+	list.Limit = core.MaxListLimit
 	for more := true; more; more = list.Cursor != "" {
 		page, _, err := shard.ReadDirectory(ctx, s, directory.QueryLicenses, &list, fromLeaders)
 		if err != nil {
 			return err
 		}
 		for i := range page.Items {
-			if id := page.Items[i].ID; !done[id] {
-				d, _, err := store(ctx, s, &directory.GetProduct{ID: id}, false, func(d *deal.Draft) error {
-					return invoicing.RefuseUnneeded(ctx, s.NewReader(fromLeaders), d, at)
-				})
-				if err != nil {
-					return err
-				}
-				for _, l := range d.After() {
-					done[l.ID] = true
-					if err := repriceRefused(ctx, s, &l, at); err != nil {
-						return err
-					}
-				}
+			if err := visit(&page.Items[i]); err != nil {
+				return err
 			}
 		}
 		list.Cursor = page.Next

@@ -9,7 +9,6 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
-	"github.com/cloudlicenses/cloudlicenses/internal/billing"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/shard"
 )
@@ -64,37 +63,6 @@ func ProvisionLicense(ctx context.Context, s *shard.Shard, p directory.Provision
 		dropNotice(ctx, s, &pendingNotice{vendor: old.VendorID, tenant: old.TenantID, key: old.NoticeKey}, old.Notice)
 	}
 	return finishLicense(ctx, s, result, written, err, &n, p.Notice)
-}
-
-// RepriceOverage gives what a license was charged between two times another overage price, where that is lower.
-// After an error it can be repeated.
-func RepriceOverage(ctx context.Context, s *shard.Shard, l *directory.License, fromMillis, untilMillis, priceMinor int64) error {
-	if l.Synced == 0 {
-		return nil
-	}
-	last := billing.DayAt(s.Now().UnixMilli()).Month()
-	for month := billing.DayAt(max(fromMillis, l.CreatedMillis)).Month(); month <= last; month++ {
-		list := license.ListOverage{LicenseID: l.ID, Month: month.String(), Limit: core.MaxListLimit}
-		for more := true; more; {
-			page, err := shard.ReadNow(ctx, s, l.TenantID, license.QueryOverage, &list)
-			if err != nil {
-				return err
-			}
-			dearer := license.Reprice{VendorID: l.VendorID, LicenseID: l.ID, PriceMinor: priceMinor, Month: uint32(month)}
-			for i := range page.Items {
-				if o := &page.Items[i]; o.Adjusts == 0 && fromMillis <= o.AtMillis && o.AtMillis < untilMillis && o.PriceMinor > dearer.PriceMinor {
-					dearer.Sequences = append(dearer.Sequences, o.Sequence)
-				}
-			}
-			if len(dearer.Sequences) > 0 {
-				if _, _, err := shard.Do(ctx, s, l.TenantID, license.OpReprice, &dearer); err != nil {
-					return err
-				}
-			}
-			list.Cursor, more = page.Next, page.Next != ""
-		}
-	}
-	return nil
 }
 
 // finishLicense runs the saga that an accepted command started. A notice that turns out not to

@@ -74,6 +74,20 @@ func (cs *Charges) Of(t *Tenant) *charges.Book {
 	return &charges.Book{Moment: &cs.Moment, Writer: writer{cs.ledger, t}, Tenant: t.Number, Licenses: t.Licenses, Keys: &t.Keys, Store: cs.Store, Budget: &cs.Budget, FullBudget: cs.FullBudget}
 }
 
+// Adjust reverses uses of a charge. If they were within the commitment, a later peak of their period is charged from what stands.
+func (e *Engine) Adjust(t *Tenant, a *license.Adjust) (*license.AdjustResult, error) {
+	result, err := e.Charges.Of(t).Adjust(a)
+	if err != nil || result.Code != core.OK || result.Replayed || a.CommittedMillis == 0 {
+		return result, err
+	}
+	p := PoolOf(t.Licenses[a.LicenseID])
+	if mt := p.meter(); mt != nil && !mt.byHours() && mt.UntilMillis == p.PeriodEnd(a.CommittedMillis) {
+		mt.Paid = max(mt.Paid-a.Uses, min(mt.Paid, p.countedSeats(""))) // seats that still count would be charged again
+		e.meters.storeMeter(mt)
+	}
+	return result, nil
+}
+
 // writer implements charges.Writer.
 type writer struct {
 	lg *Ledger
