@@ -3,27 +3,38 @@ package invoices
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/api/problem"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/billing"
 	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
+	"github.com/cloudlicenses/cloudlicenses/shard"
 )
 
 // drafts handles GET /billing/drafts: those that wait to be issued, or what running ?period= would issue.
 func (c *Request) drafts(ctx context.Context) (any, error) {
 	month, err := c.period()
-	var all []invoicing.Invoice
+	text, given := c.Query("held_for")
+	why := invoicing.HeldFor(text)
+	var all invoicing.Waiting
 	switch {
 	case err != nil:
+	case given && why != invoicing.HeldForDetails && why != invoicing.HeldForEarlier && why != invoicing.HeldForCredit:
+		err = problem.BadParameter("held_for", "must be details, earlier_month or credit")
 	case month == 0:
-		all, c.Fresh, err = invoicing.WaitingDrafts(ctx, c.Shard, c.Seller, c.List.Read)
+		all, c.Fresh, err = invoicing.WaitingDrafts(ctx, c.Shard, c.Seller, why, c.List.Read)
 	default:
-		all, c.Fresh, err = invoicing.Drafts(ctx, c.Shard, c.Seller, month, true)
+		all.Items, c.Fresh, err = invoicing.Drafts(ctx, c.Shard, c.Seller, month, true)
+		all.Items = slices.DeleteFunc(all.Items, func(v invoicing.Invoice) bool { return given && v.HeldFor != why })
 	}
-	return allItems(all, c.show), err
+	return struct {
+		Items   []shownInvoice `json:"items"`
+		Omitted int            `json:"months_left,omitempty"`
+	}{allItems(all.Items, c.show).Items, all.Omitted}, err
 }
 
 // draft reads the draft of GET /billing/drafts/{id}.
@@ -86,4 +97,29 @@ func (c *Request) issue(ctx context.Context) (any, error) {
 		return nil, err
 	}
 	return c.showRun(ctx, &run)
+}
+
+// dismiss handles POST /billing/drafts/{id}/dismiss.
+func (c *Request) dismiss(ctx context.Context) (any, error) {
+	return c.showDecided(invoicing.DismissDraft(ctx, c.Shard, c.Seller, c.ID, c.By))
+}
+
+// forAll returns the handler of POST /billing/drafts/issue or /billing/drafts/dismiss.
+func forAll(decide func(context.Context, *shard.Shard, core.VendorID, invoicing.HeldFor, license.By) (invoicing.Decided, error)) invoiceHandler {
+	return func(c *Request, ctx context.Context) (any, error) {
+		text, _ := c.Query("held_for")
+		why := invoicing.HeldFor(text)
+		if why != invoicing.HeldForEarlier && why != invoicing.HeldForCredit {
+			return nil, problem.BadParameter("held_for", "must be earlier_month or credit")
+		}
+		return c.showDecided(decide(ctx, c.Shard, c.Seller, why, c.By))
+	}
+}
+
+func (c *Request) showDecided(done invoicing.Decided, err error) (any, error) {
+	c.Written = done.Written
+	return struct {
+		Periods []string `json:"periods"`
+		Left    int      `json:"months_left"`
+	}{allItems(done.Periods, func(m *billing.Month) string { return m.String() }).Items, done.Left}, err
 }

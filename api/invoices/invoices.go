@@ -45,6 +45,9 @@ func SellerRoutes() []SellerRoute {
 		{"GET", "/drafts/{id}/document", "draft_document", asDocument((*Request).draft)},
 		{"PUT", "/drafts/{id}/corrections", "draft_correct", (*Request).correct},
 		{"POST", "/drafts/{id}/issue", "draft_issue", (*Request).issue},
+		{"POST", "/drafts/{id}/dismiss", "draft_dismiss", (*Request).dismiss},
+		{"POST", "/drafts/issue", "drafts_issue", forAll(invoicing.IssueWaiting)},
+		{"POST", "/drafts/dismiss", "drafts_dismiss", forAll(invoicing.DismissWaiting)},
 		{"GET", "/settings", "invoice_settings", (*Request).settings},
 		{"PUT", "/settings", "invoice_settings_update", (*Request).setSettings},
 		{"GET", "/buyer", "buyer", (*Request).buyer},
@@ -99,6 +102,10 @@ func (c *Request) customer() (string, error) {
 // filter reads the parameters of a list.
 func (c *Request) filter() (f invoicing.Filter, err error) {
 	f.Cursor, f.Limit = c.List.Cursor, c.List.Limit
+	state, given := c.Query("payment_state")
+	if f.Payment = invoicing.Payment(state); given && f.Payment != invoicing.PaymentOpen && f.Payment != invoicing.PaymentOverdue && f.Payment != invoicing.PaymentPaid {
+		return f, problem.BadParameter("payment_state", "must be open, overdue or paid")
+	}
 	if f.Month, err = c.period(); err == nil {
 		f.Customer, err = c.customer()
 	}

@@ -19,6 +19,7 @@ type shownInvoice struct {
 	State        billing.InvoiceState `json:"state"`
 	Draft        bool                 `json:"draft"`
 	Held         bool                 `json:"held,omitempty"`
+	HeldFor      invoicing.HeldFor    `json:"held_for,omitempty"`
 	Statement    bool                 `json:"statement,omitempty"`
 	Voids        *string              `json:"voids"`
 	VoidsNumber  *string              `json:"voids_number"`
@@ -45,15 +46,15 @@ type shownInvoice struct {
 	PurchaseOrder string        `json:"purchase_order"`
 	Gaps          []billing.Gap `json:"gaps"`
 
-	Corrects       string      `json:"corrects,omitempty"`
-	CorrectsNumber string      `json:"corrects_number,omitempty"`
-	Reason         string      `json:"reason,omitempty"`
-	CorrectedBy    []string    `json:"corrected_by,omitempty"`
-	Corrected      json.Number `json:"corrected_total,omitempty"`
-	Replaces       string      `json:"replaces,omitempty"`
-	PaidOn         string      `json:"paid_on,omitempty"`
-	Payment        string      `json:"payment_state,omitempty"` // for the seller
-	MailedTo       string      `json:"mailed_to,omitempty"`
+	Corrects       string            `json:"corrects,omitempty"`
+	CorrectsNumber string            `json:"corrects_number,omitempty"`
+	Reason         string            `json:"reason,omitempty"`
+	CorrectedBy    []string          `json:"corrected_by,omitempty"`
+	Corrected      json.Number       `json:"corrected_total,omitempty"`
+	Replaces       string            `json:"replaces,omitempty"`
+	PaidOn         string            `json:"paid_on,omitempty"`
+	Payment        invoicing.Payment `json:"payment_state,omitempty"` // for the seller
+	MailedTo       string            `json:"mailed_to,omitempty"`
 
 	Revision int64                 `json:"revision"`
 	IssuedAt *string               `json:"issued_at,omitempty"` // not of a draft
@@ -154,7 +155,7 @@ func (c *Request) show(v *invoicing.Invoice) shownInvoice {
 	if n := &d.National; n.Currency != "" && shown.Tax != nil {
 		shown.Tax.National, shown.Tax.NationalAmount, shown.Tax.ExchangeRate = n.Currency, wire.MoneyText(n.TaxMinor, n.Currency), json.Number(billing.RateText(n.Rate))
 	}
-	c.showSequel(&shown, v, doc.Due)
+	c.showSequel(&shown, v)
 	if !v.Draft {
 		shown.IssuedAt = wire.TimeText(v.CreatedMillis)
 	}
@@ -167,9 +168,9 @@ func (c *Request) show(v *invoicing.Invoice) shownInvoice {
 }
 
 // showSequel adds how a document relates to others, and whether it is paid.
-func (c *Request) showSequel(shown *shownInvoice, v *invoicing.Invoice, due billing.Day) {
+func (c *Request) showSequel(shown *shownInvoice, v *invoicing.Invoice) {
 	d, later := &v.Details, &v.Later
-	shown.Held, shown.Statement, shown.Replaces = v.Held, d.Statement, d.Replaces
+	shown.Held, shown.HeldFor, shown.Statement, shown.Replaces = v.HeldFor != "", v.HeldFor, d.Statement, d.Replaces
 	shown.Corrects, shown.CorrectsNumber, shown.Reason, shown.CorrectedBy = d.Corrects.ID, d.Corrects.Number, d.Reason, later.CorrectedBy
 	if later.Corrected != 0 {
 		shown.Corrected = wire.MoneyText(later.Corrected, v.Currency)
@@ -180,15 +181,8 @@ func (c *Request) showSequel(shown *shownInvoice, v *invoicing.Invoice, due bill
 	if later.PaidDay != 0 {
 		shown.PaidOn = showDay(later.PaidDay)
 	}
-	switch {
-	case c.asBuyer || v.Draft || v.Void || v.Voids != "" || v.CreditNote:
-	case later.PaidDay != 0:
-		shown.Payment = "paid"
-	case d.Statement || v.Total+later.Corrected <= 0:
-	case due != 0 && due < c.today():
-		shown.Payment = "overdue"
-	default:
-		shown.Payment = "open"
+	if !c.asBuyer {
+		shown.Payment = v.PaymentOn(c.today())
 	}
 }
 

@@ -296,6 +296,7 @@ var Words = map[core.Why]string{
 	core.WhyBilledEarlier:   "an earlier release has invoiced some of those days on %s, which can't be corrected automatically. Void that invoice first, or credit it and name a later day",
 	core.WhyInvoiceChanged:  "the invoice was corrected or voided in the meantime",
 	core.WhyNotCreditable:   "must be an invoice that is not void, and corrects or cancels no other",
+	core.WhyNotDismissible:  "must be a draft that is held for an earlier month or for a credit by hand",
 	core.WhyCreditTooLarge:  "must not exceed what is left of the invoice: %s %s before tax",
 	core.WhyNotPayable:      "must be an invoice that is not void",
 	core.WhyInvoicingPaused: "invoicing is paused because the service was restored from a backup. Confirm your next invoice number to resume it",

@@ -293,6 +293,7 @@ var germanWords = map[core.Why]string{
 	core.WhyBilledEarlier:   "eine frühere Version hat einige dieser Tage mit %s berechnet, was sich nicht automatisch korrigieren lässt. Stornieren Sie zuerst diese Rechnung, oder korrigieren Sie sie und nennen Sie einen späteren Tag",
 	core.WhyInvoiceChanged:  "die Rechnung wurde inzwischen korrigiert oder storniert",
 	core.WhyNotCreditable:   "muss eine Rechnung sein, die nicht storniert ist und keine andere korrigiert oder storniert",
+	core.WhyNotDismissible:  "muss ein Entwurf sein, der wegen eines früheren Monats oder einer Gutschrift von Hand wartet",
 	core.WhyCreditTooLarge:  "darf den Rest der Rechnung nicht übersteigen: %s %s netto",
 	core.WhyNotPayable:      "muss eine Rechnung sein, die nicht storniert ist",
 	core.WhyInvoicingPaused: "die Rechnungsstellung ruht, weil der Dienst aus einer Sicherung wiederhergestellt wurde. Bestätigen Sie Ihre nächste Rechnungsnummer, um sie fortzusetzen",

@@ -3,6 +3,8 @@ package license
 import (
 	"encoding/json"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
@@ -169,6 +171,18 @@ func (v *Invoice) Unsent() bool {
 func (v *Invoice) HasOwnLines() bool {
 	return slices.ContainsFunc(v.Lines, func(l InvoiceLine) bool { return l.LicenseID == "" })
 }
+
+// HeldID returns the id of the nth draft beside another that waits for the vendor's word. Such ids exist from format 6 on.
+func HeldID(id string, n int) string { return id + "-h" + strconv.Itoa(n) }
+
+// IsHeldID reports whether HeldID has made an id.
+func IsHeldID(id string) bool { return strings.Contains(id, "-h") }
+
+// WasHeld reports whether a document has waited for the vendor's word.
+func (v *Invoice) WasHeld() bool { return IsHeldID(v.ID) }
+
+// Dismissed reports whether that word was not to issue it. Voiding it leaves no mirror, and nothing of it in the books.
+func (v *Invoice) Dismissed() bool { return v.Later.Lost && v.WasHeld() }
 
 // InvoiceEndpoint is the endpoint that a vendor's invoices are sent to. It works like a
 // webhook endpoint, but uses the URL and bearer token from the vendor's settings.

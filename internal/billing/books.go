@@ -37,7 +37,7 @@ type Books struct {
 
 	Fees map[Term]map[Month]Mark
 	// Amounts has the fees whose amount is known. In Fees they are MarkBilled. The others were billed in arrears
-	// before format 3, and are never corrected.
+	// before format 3, or dismissed, and are never corrected.
 	Amounts map[Term]map[Month]Amount
 	// Terms has the From of each later term in Amounts.
 	Terms map[core.LicenseID][]Day
@@ -177,16 +177,8 @@ func (b *Books) NotInvoiced(month Month, contracts []ContractLine, sums []Overag
 			return nil, err
 		}
 		u := Unbilled{Contract: c, Currency: c.Currency, Overage: overage[c.License]}
-		if billed, known := b.Amounts[c.key()][month]; known || b.Fees[c.key()][month] != MarkBilled {
-			rest := c.invoiced()
-			rest.Renews = c.Renews // as in costs
-			if u.Fee, err = commitFeeTotal(rest, month.Days()); err != nil {
-				return nil, err
-			}
-			u.Fee -= billed.Minor // neither is negative
-			for _, from := range b.Terms[c.License] {
-				u.Fee -= b.Amounts[Term{c.License, from}][month].Minor
-			}
+		if u.Fee, err = b.unbilledFee(c, month); err != nil {
+			return nil, err
 		}
 		if u.Total, err = add(u.Fee, u.Overage); err != nil {
 			return nil, err
@@ -196,6 +188,21 @@ func (b *Books) NotInvoiced(month Month, contracts []ContractLine, sums []Overag
 		}
 	}
 	return all, nil
+}
+
+// unbilledFee returns a license's fee of a month less what is billed of it. A term whose amount is not known is billed as it was earned.
+func (b *Books) unbilledFee(c *ContractLine, month Month) (int64, error) {
+	rest := c.invoiced()
+	rest.Renews = c.Renews // as in costs
+	fee, err := commitFeeTotal(rest, month.Days())
+	for _, from := range append([]Day{0}, b.Terms[c.License]...) {
+		billed, known := b.Amounts[Term{c.License, from}][month]
+		if !known && b.Fees[Term{c.License, from}][month] == MarkBilled && err == nil {
+			billed.Minor, err = addTermFees(0, rest.term(from), month.Days())
+		}
+		fee -= billed.Minor // neither is negative
+	}
+	return fee, err
 }
 
 // Difference explains how a month's documents differ from what it has earned, in one currency.

@@ -390,6 +390,7 @@ const (
 	WhySeriesBegun      Why = "series_begun" // its first number
 	WhyDraftMissing     Why = "draft_missing"
 	WhyDraftChanged     Why = "draft_changed"
+	WhyNotDismissible   Why = "not_dismissible"
 
 	WhyBilledEarlier   Why = "billed_earlier" // the invoice
 	WhyInvoiceChanged  Why = "invoice_changed"

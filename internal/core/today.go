@@ -65,6 +65,9 @@ const (
 	TodayInvoicingSetup  TodayKind = "invoicing_setup"  // the vendor has not said who issues its invoices, or lacks details for them
 	TodayDraftsHeld      TodayKind = "drafts_held"      // Count drafts lack details, the oldest of the month that begins on Date
 	TodayInvoicesVoid    TodayKind = "invoices_void"    // Count void invoices are not replaced, the oldest of the month that begins on Date
+	TodayEarlierMonths   TodayKind = "earlier_months"   // Count months before the vendor's own wait as drafts, the oldest of which begins on Date
+	TodayCreditsHeld     TodayKind = "credits_held"     // Count credit notes wait as drafts, since their invoices have a credit by hand
+	TodayInvoicesOverdue TodayKind = "invoices_overdue" // Count invoices in one Currency are overdue, with Amount to pay
 )
 
 // What needs both.

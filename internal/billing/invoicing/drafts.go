@@ -33,21 +33,6 @@ func (v *Standing) DraftMonth(s *shard.Shard) billing.Month {
 	return 0
 }
 
-// WaitingDrafts returns the drafts that are held or in their draft days, oldest month first. Errors: those of Drafts.
-func WaitingDrafts(ctx context.Context, s *shard.Shard, vendor core.VendorID, opt shard.ReadOptions) (all []Invoice, fresh shard.Freshness, err error) {
-	v, fresh, err := ReadStanding(ctx, s, vendor, opt)
-	months := v.HeldMonths()
-	if month := v.DraftMonth(s); month != 0 && !slices.Contains(months, month) {
-		months = append(months, month)
-	}
-	for i := 0; i < len(months) && err == nil; i++ {
-		var some []Invoice
-		some, fresh, err = Drafts(ctx, s, vendor, months[i], false)
-		all = append(all, some...)
-	}
-	return all, fresh, err
-}
-
 // Drafts returns the drafts of a month, without those that would leave no paper. As in RunInvoices, void
 // invoices are replaced only if byHand is set. Errors: ErrMonthRuns, and those of drafts that can't be computed,
 // since a list without them would pass for complete.
@@ -63,24 +48,37 @@ func Drafts(ctx context.Context, s *shard.Shard, vendor core.VendorID, month bil
 	if err != nil {
 		return nil, fresh, err
 	}
+	due := make([]*document, len(p.due))
+	for i := range due {
+		due[i] = &p.due[i]
+	}
+	all, err = p.drafts(ctx, due)
+	return all, p.r.Freshness(), err
+}
+
+func (p *plan) drafts(ctx context.Context, due []*document) (all []Invoice, err error) {
 	p.r.Options = shard.ReadOptions{MinIndex: p.r.Freshness().Applied} // as fresh, without asking a leader for each
-	for i := range p.due {
-		draft, err := p.draft(ctx, &p.due[i])
+	for _, d := range due {
+		draft, err := p.draft(ctx, d)
 		if err != nil {
-			return nil, fresh, err
+			return nil, err
 		}
-		if leavesPaper(&draft.Invoice) || p.due[i].Total != 0 {
+		if leavesPaper(&draft.Invoice) || d.Total != 0 {
 			all = append(all, draft)
 		}
 	}
-	return all, p.r.Freshness(), nil
+	return all, nil
 }
 
 func (p *plan) draft(ctx context.Context, due *document) (Invoice, error) {
 	kept, err := p.finish(ctx, due)
 	kept.CreatedMillis = max(today(p.s), issueDay(due.Period, &p.Settings)).UnixMillis()
 	nameParties(&kept, p.name)
-	return Invoice{Invoice: kept, Vendor: p.vendor, Draft: true, Held: err == nil && p.holds(&kept)}, err
+	why := due.heldFor()
+	if why == "" && err == nil && p.holds(&kept) {
+		why = HeldForDetails
+	}
+	return Invoice{Invoice: kept, Vendor: p.vendor, Draft: true, HeldFor: why}, err
 }
 
 // monthOf returns the month in an invoice's id.
@@ -155,7 +153,7 @@ func IssueDraft(ctx context.Context, s *shard.Shard, vendor core.VendorID, id st
 		}
 		run.Month, _ = monthOf(id)
 		if run.Known = p.known(); due != nil {
-			if err = p.settle(ctx, &run, due, by, onRequest, nil); err == nil && due.replaces != "" {
+			if err = p.decide(ctx, &run, []*document{due}, by, byName); err == nil && due.replaces != "" {
 				err = p.correctAgain(ctx, &run, p.earlier[due.replaces], by)
 			}
 			return run, err

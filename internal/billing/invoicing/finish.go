@@ -32,6 +32,9 @@ func (p *plan) finish(ctx context.Context, due *document) (kept license.Invoice,
 	if inherited && of == nil {
 		offset = min(0, due.Total) - v.Total
 	}
+	if due.dismissed {
+		offset = max(offset, due.against)
+	}
 	if offset > 0 && err == nil {
 		err = v.SetLines(append(lines, billing.LineItem{
 			Description: "Discounts and credits already given", Amount: offset, Quantity: 1, Kind: billing.LineOffset, Days: v.Lines[0].Days,
@@ -104,6 +107,9 @@ func (p *plan) ownLines(ctx context.Context, due *document) (all []license.Corre
 		v := p.earlier[billing.InvoiceID(id)]
 		if i > 0 && (!v.Later.Along || slices.ContainsFunc(v.Lines, isAdjustment)) { // uses that were taken back get a document again
 			continue
+		}
+		if v.Dismissed() {
+			all = lessDismissed(all, ownTotal(v))
 		}
 		for j := range v.Lines {
 			if l := &v.Lines[j]; l.Facts.Kind == license.LineCorrection {

@@ -43,11 +43,12 @@ func (y *watched) create(t *testing.T, m time.Month) int64 {
 // holds requires the totals of the drafts that are listed, and that Home counts as many.
 func (y *watched) holds(t *testing.T, euros ...int64) {
 	t.Helper()
-	drafts, _, err := invoicing.WaitingDrafts(t.Context(), y.s, "vector-de", latest)
+	waiting, _, err := invoicing.WaitingDrafts(t.Context(), y.s, "vector-de", "", latest)
 	require.NoError(t, err)
+	drafts := waiting.Items
 	var got []int64
 	for i := range drafts {
-		require.True(t, drafts[i].Held)
+		require.Equal(t, invoicing.HeldForDetails, drafts[i].HeldFor)
 		got = append(got, drafts[i].Total/100)
 	}
 	require.Equal(t, euros, got)

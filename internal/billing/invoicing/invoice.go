@@ -17,9 +17,9 @@ import (
 // stored without. A draft's CreatedMillis is when it is to be issued.
 type Invoice struct {
 	license.Invoice
-	Vendor core.VendorID
-	Draft  bool
-	Held   bool // a draft that the automatic run doesn't issue until its gaps are filled
+	Vendor  core.VendorID
+	Draft   bool
+	HeldFor HeldFor // of a draft that the automatic run doesn't issue
 }
 
 // keptInvoice converts an invoice to the form that the vendor's account stores.

@@ -41,10 +41,12 @@ type occasion int
 const (
 	atMonthEnd occasion = iota // drafts with gaps are held
 	forHeld                    // likewise, to see whether their gaps have been filled
-	onRequest                  // all is issued, and void invoices are replaced
+	onRequest                  // all is issued but held credits, and void invoices are replaced
 	ifComplete                 // likewise, but what the automatic run would hold is held
 	afterLoss                  // a lost cluster has run it: what it would have issued counts as billed, and the rest is held
-	writeOff                   // all of it counts as billed
+	writeOff                   // all of it counts as billed, but held credits
+	byName                     // the vendor issues this very draft
+	dismissal                  // or dismisses it
 )
 
 // RunInvoices creates a vendor's invoices for a month, and resends those that could not
@@ -117,6 +119,7 @@ func runInvoices(ctx context.Context, s *shard.Shard, vendor core.VendorID, mont
 	if run.Held = done.Held; done.Held > 0 {
 		done.Gaps = append(done.Gaps, p.marks...)
 	}
+	done.Gaps = append(done.Gaps, p.creditMarks()...)
 	slices.Sort(done.Gaps)
 	if before := p.Ledger.Month(uint32(month)); before.Held != done.Held || !slices.Equal(before.Gaps, done.Gaps) {
 		done.Ran = uint32(month)
@@ -128,8 +131,11 @@ func runInvoices(ctx context.Context, s *shard.Shard, vendor core.VendorID, mont
 }
 
 // waits reports whether a run leaves a document as a draft.
-func (p *plan) waits(kept *license.Invoice, on occasion) bool {
-	return on != onRequest && on != writeOff && (p.holds(kept) || on == afterLoss && p.books.OnlyHeld)
+func (p *plan) waits(due *document, kept *license.Invoice, on occasion) bool {
+	if on == byName || on == dismissal {
+		return false
+	}
+	return due.against > 0 || on != onRequest && on != writeOff && (p.holds(kept) || on == afterLoss && p.books.OnlyHeld)
 }
 
 // settle issues a document that is due, or counts it in held.
@@ -138,7 +144,10 @@ func (p *plan) settle(ctx context.Context, run *InvoiceRun, due *document, by li
 	if err != nil {
 		return fmt.Errorf("invoice %s: %w", due.ID, err)
 	}
-	if p.waits(&kept, on) {
+	if p.waits(due, &kept, on) {
+		if due.against > 0 { // see creditMarks
+			return nil
+		}
 		held.Held++
 		for _, gap := range gapsOf(&kept) {
 			if !slices.Contains(held.Gaps, string(gap)) {
@@ -150,7 +159,8 @@ func (p *plan) settle(ctx context.Context, run *InvoiceRun, due *document, by li
 		}
 		return nil
 	}
-	command := &license.IssueInvoice{By: by, Invoice: kept, Shares: sharesOf(&due.Invoice), Lost: on == afterLoss || on == writeOff}
+	command := &license.IssueInvoice{By: by, Invoice: kept, Shares: sharesOf(&due.Invoice)}
+	command.Lost = on == afterLoss || on == writeOff || on == dismissal && kept.Total == 0
 	command.Invoice.Details.Number = p.lost[kept.ID]
 	of := p.earlier[due.corrects]
 	if of != nil {
@@ -179,6 +189,9 @@ func (p *plan) correctAgain(ctx context.Context, run *InvoiceRun, void *license.
 			if of != nil && of.Details.Replaces == void.ID && slices.ContainsFunc(due.Lines, func(l billing.LineItem) bool { return l.Of == p.month }) {
 				err = later.settle(ctx, run, due, by, onRequest, nil)
 			}
+		}
+		if err == nil {
+			err = later.noteCredits(ctx, run)
 		}
 	}
 	return err

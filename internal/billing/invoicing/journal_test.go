@@ -194,10 +194,11 @@ func TestDraftsWithGapsAreHeld(t *testing.T) {
 	})
 	y.runs(t, time.January, time.February)
 	require.Empty(t, y.kept(t))
-	drafts, _, err := invoicing.WaitingDrafts(t.Context(), y.s, "vector-de", latest)
+	waiting, _, err := invoicing.WaitingDrafts(t.Context(), y.s, "vector-de", invoicing.HeldForDetails, latest)
 	require.NoError(t, err)
+	drafts := waiting.Items
 	require.Len(t, drafts, 2)
-	require.Equal(t, []any{true, int64(10_000_00), true, int64(5000_00)}, []any{drafts[0].Held, drafts[0].Total, drafts[1].Held, drafts[1].Total}, "no fee is on both")
+	require.Equal(t, []int64{10_000_00, 5000_00}, []int64{drafts[0].Total, drafts[1].Total}, "no fee is on both")
 	wanted, err := invoicing.DetailsWanted(t.Context(), y.s, "mercedes", []core.VendorID{"vector-de"}, latest)
 	require.NoError(t, err)
 	require.True(t, wanted)

@@ -19,6 +19,7 @@ import (
 type Filter struct {
 	Month    billing.Month // 0: all
 	Customer string        // of a vendor's: a CRM account, or a tenant that has none; empty: all
+	Payment  Payment       // of a vendor's; empty: all
 	Cursor   string
 	Limit    int64
 }
@@ -35,7 +36,7 @@ var errNoInvoice = &shard.Refusal{Code: core.NotFound, Detail: core.WhyInvoiceMi
 func (r *reader) named(ctx context.Context, vendor core.VendorID, kept []license.Invoice) (all []Invoice, err error) {
 	name := ""
 	for i := range kept {
-		if kept[i].Later.Lost {
+		if kept[i].Later.Lost && (!r.dismissed || !kept[i].Dismissed()) {
 			continue
 		}
 		v := Invoice{Invoice: kept[i], Vendor: vendor}
@@ -44,10 +45,29 @@ func (r *reader) named(ctx context.Context, vendor core.VendorID, kept []license
 				return nil, err
 			}
 		}
+		if v.Later.CorrectedBy, err = r.undismissed(ctx, vendor, v.Later.CorrectedBy); err != nil {
+			return nil, err
+		}
 		nameParties(&v.Invoice, name)
 		all = append(all, v)
 	}
 	return all, nil
+}
+
+// undismissed returns the ids of some corrections without the dismissed ones.
+func (r *reader) undismissed(ctx context.Context, vendor core.VendorID, ids []string) (rest []string, err error) {
+	for _, id := range ids {
+		v := &license.Invoice{}
+		if license.IsHeldID(id) {
+			if v, err = r.document(ctx, vendor, id); err != nil {
+				return nil, err
+			}
+		}
+		if !v.Dismissed() {
+			rest = append(rest, id)
+		}
+	}
+	return rest, nil
 }
 
 // Named returns the invoices of a run for people to read.
@@ -126,11 +146,12 @@ func Issued(ctx context.Context, s *shard.Shard, vendor core.VendorID, f Filter,
 	if err != nil {
 		return Page{}, r.Freshness(), err
 	}
-	page, err := read(f)
+	page, err := byPayment(read, today(s))(f)
 	return page, r.Freshness(), err
 }
 
-// Sums adds up all pages of a vendor's invoices, by currency. Error: billing.ErrOverflow.
+// Sums adds up all pages of a vendor's invoices, by currency. Those in a state of payment count less their credit notes.
+// Error: billing.ErrOverflow.
 func Sums(ctx context.Context, s *shard.Shard, vendor core.VendorID, f Filter, opt shard.ReadOptions) (sums []billing.InvoiceSum, fresh shard.Freshness, err error) {
 	r := newReader(s, opt)
 	read, err := r.issued(ctx, vendor, f.Customer)
@@ -140,7 +161,16 @@ func Sums(ctx context.Context, s *shard.Shard, vendor core.VendorID, f Filter, o
 		page, err = read(f)
 		for i := 0; i < len(page.Items) && err == nil; i++ {
 			v := &page.Items[i]
-			sums, err = billing.AddInvoice(sums, v.Currency, v.Total, v.Details.TaxMinor)
+			net, tax := v.Total, v.Details.TaxMinor
+			if f.Payment != "" {
+				if v.PaymentOn(today(s)) != f.Payment {
+					continue
+				}
+				net, tax, err = v.payable()
+			}
+			if err == nil {
+				sums, err = billing.AddInvoice(sums, v.Currency, net, tax)
+			}
 		}
 		f.Cursor = page.Next
 	}

@@ -105,7 +105,9 @@ func holdsDrafts(ctx context.Context, s *shard.Shard, vendor core.VendorID) (boo
 	case err != nil:
 		return false, fmt.Errorf("read whether %s has held drafts: %w", vendor, err)
 	}
-	return slices.ContainsFunc(done.Ledger.Months, func(m license.LedgerMonth) bool { return m.Held > 0 }), nil
+	v := Standing{Through: billing.Month(done.Month), Ledger: done.Ledger}
+	credits, _ := v.HeldCredits()
+	return credits > 0 || len(v.HeldMonths()) > 0, nil
 }
 
 // errDraftsWait means that nothing failed, but some invoices are still drafts.
@@ -129,6 +131,13 @@ func invoiceVendor(ctx context.Context, s *shard.Shard, vendor core.VendorID, la
 		months = append(months, next)
 	}
 	var errs []error
+	if _, credited := v.HeldCredits(); held { // contracts and credits by hand can have changed
+		for _, month := range credited {
+			if _, err := reviewCredits(ctx, s, vendor, month, license.By{Platform: true}); err != nil {
+				errs = append(errs, fmt.Errorf("held credits of %s: %w", vendor, err))
+			}
+		}
+	}
 	for i := 0; i < len(months) && !stops(errs); i++ {
 		on := atMonthEnd
 		if months[i] <= v.Through {

@@ -37,6 +37,9 @@ type document struct {
 	sorting
 	buyer *buyer
 	heir  bool // it takes over the vendor's own lines of the invoice that it replaces
+	// against is how much of a held credit was credited by hand; 0: it is none. If it is dismissed, that is taken off it.
+	against   int64
+	dismissed bool
 }
 
 // sorting is what all lines of a document have in common.
@@ -44,6 +47,7 @@ type sorting struct {
 	corrects, replaces billing.InvoiceID
 	order              string
 	tax                license.Tax // of a correction: see its invoice
+	earlier            bool        // see isEarlier
 }
 
 // planMonth computes the plan. Error: ErrMonthRuns.
@@ -99,8 +103,11 @@ func planMonth(ctx context.Context, s *shard.Shard, vendor core.VendorID, month 
 			return nil, err
 		}
 	}
+	if asksVendor(s) {
+		err = p.holdCredits(ctx)
+	}
 	p.identify(p.era())
-	return p, nil
+	return p, err
 }
 
 // add adds the invoices of a customer, or why there are none. That holds up no other customer, unless the cluster is at fault.
@@ -125,7 +132,7 @@ func (p *plan) add(ctx context.Context, invoices []billing.Invoice, err error) e
 }
 
 // sortOut makes documents of what a customer owes in one currency: one for each order and tax, and one for each invoice that
-// is corrected or replaced. What is new joins a replacement.
+// is corrected or replaced. What is new joins a replacement, unless it waits as an earlier month's.
 func (p *plan) sortOut(ctx context.Context, parts []billing.Invoice) error {
 	var lines []billing.LineItem
 	for i := range parts {
@@ -154,7 +161,7 @@ func (p *plan) sortOut(ctx context.Context, parts []billing.Invoice) error {
 		return err
 	}
 	key := func(l *billing.LineItem) sorting {
-		s := sorting{corrects: l.Corrects, replaces: l.Replaces}
+		s := sorting{corrects: l.Corrects, replaces: l.Replaces, earlier: p.isEarlier(l)}
 		if of := p.earlier[l.Corrects]; of != nil && l.Amount > 0 && of.Details.Statement != p.Statements() {
 			s.corrects = "" // whoever invoices by now bills what is added
 		}
@@ -162,7 +169,7 @@ func (p *plan) sortOut(ctx context.Context, parts []billing.Invoice) error {
 		case s.corrects != "":
 			s.order = orderOf(p.earlier[s.corrects], l.License)
 			return s
-		case s.replaces == "":
+		case s.replaces == "" && !s.earlier:
 			s.replaces = replaced
 		}
 		s.order, s.tax = to.order(l.License), p.taxOf(to, l.Days.End)
@@ -261,7 +268,10 @@ func (p *plan) identify(era string) {
 			}
 			d.Era = era
 			d.Invoice = d.WithPart(1)
-			if void := p.earlier[d.replaces]; void != nil {
+			for n, base := 1, string(d.ID); d.against > 0 && (n == 1 || taken[d.ID]); n++ {
+				d.ID = billing.InvoiceID(license.HeldID(base, n))
+			}
+			if void := p.earlier[d.replaces]; void != nil && d.against == 0 {
 				d.heir = d.Total != 0 && void.Later.ReplacedBy == "" && !inherited[d.replaces]
 				inherited[d.replaces] = inherited[d.replaces] || d.heir
 				base, _, _ := strings.Cut(void.ID, "-r")

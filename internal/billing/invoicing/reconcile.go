@@ -66,7 +66,7 @@ func (r *reader) differences(ctx context.Context, vendor core.VendorID, month bi
 		err = all.Add(unbilled[i].Currency, unbilled[i].Total, 0)
 	}
 	for i := 0; i < len(issued) && err == nil; i++ {
-		if !issued[i].Later.Lost {
+		if !issued[i].Later.Lost || issued[i].Dismissed() { // which takes back a credit by hand, since the fees now account for it
 			err = addOwnLines(all, &issued[i])
 		}
 	}
@@ -144,6 +144,7 @@ func (r *reader) tenantDifferences(ctx context.Context, costs *billing.Costs, co
 	if costs.Period >= r.month { // it has no documents yet
 		return unbilled, all, nil
 	}
+	r.dismissed = true
 	page, err := r.find(ctx, addressesOf(contracts), Filter{Month: costs.Period, Limit: math.MaxInt32}, receivedBy(costs.Tenant, contracts))
 	for i := 0; i < len(page.Items) && err == nil; i++ {
 		err = addOwnLines(all, &page.Items[i].Invoice)

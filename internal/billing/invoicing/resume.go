@@ -86,7 +86,7 @@ func (v *seller) lostNumbers(ctx context.Context, in *Resumption, series license
 			if err != nil {
 				return nil, err
 			}
-			if leavesPaper(&kept) && !kept.Details.Statement && !p.waits(&kept, in.occasion(month)) {
+			if leavesPaper(&kept) && !kept.Details.Statement && !p.waits(&p.due[i], &kept, in.occasion(month)) {
 				all[kept.ID] = series.Next()
 				series.Issued++
 			}

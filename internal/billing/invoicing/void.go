@@ -39,6 +39,11 @@ func (v *seller) void(ctx context.Context, id string, by license.By, reason stri
 	case v.Paused:
 		return void, mirror, w, errPaused
 	}
+	if len(void.Later.CorrectedBy) > 0 {
+		if err := v.undismiss(ctx, id, by, true); err != nil {
+			return void, mirror, w, err
+		}
+	}
 	for _, correction := range void.Later.CorrectedBy {
 		if _, _, _, err := v.void(ctx, correction, by, reason, true); err != nil && !errors.Is(err, errNoInvoice) { // one that was lost
 			return void, mirror, w, err
@@ -53,6 +58,9 @@ func (v *seller) void(ctx context.Context, id string, by license.By, reason stri
 		d.MailTo = d.Buyer.Email
 	}
 	result, w, err := shard.Do(ctx, v.s, v.vendor.Account(), license.OpVoidInvoice, command)
+	if of := void.Details.Corrects.ID; err == nil && of != "" && !along && isByHand(&void.Invoice) {
+		err = v.undismiss(ctx, of, by, false)
+	}
 	if err != nil {
 		return void, mirror, w, err
 	}

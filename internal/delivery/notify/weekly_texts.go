@@ -237,6 +237,18 @@ var vendorLines = map[core.TodayKind]weeklyLine{
 		`{{some .Count "invoice is" "invoices are"}} on hold because details are missing`,
 		`{{some .Count "Rechnung wartet" "Rechnungen warten"}} auf fehlende Angaben`,
 	), review, to("/billing/invoices")},
+	core.TodayEarlierMonths: {inBoth(
+		`{{some .Count "month" "months"}} from before you joined can be invoiced or dismissed`,
+		`{{some .Count "Monat" "Monate"}} vor Ihrer Registrierung können Sie berechnen oder verwerfen`,
+	), review, to("/billing/invoices")},
+	core.TodayCreditsHeld: {inBoth(
+		`{{some .Count "credit note is" "credit notes are"}} on hold because you have already credited by hand`,
+		`{{some .Count "Rechnungskorrektur wartet" "Rechnungskorrekturen warten"}}, weil Sie schon von Hand gutgeschrieben haben`,
+	), review, to("/billing/invoices")},
+	core.TodayInvoicesOverdue: {inBoth(
+		`{{some .Count "invoice is" "invoices are"}} overdue, with {{.Amount}} to pay`,
+		`{{some .Count "Rechnung ist" "Rechnungen sind"}} überfällig, {{.Amount}} sind offen`,
+	), review, to("/billing/invoices?payment_state=overdue")},
 	core.TodayInvoicesVoid: {inBoth(
 		`{{some .Count "void invoice has" "void invoices have"}} not been replaced`,
 		`{{some .Count "stornierte Rechnung wurde" "stornierte Rechnungen wurden"}} nicht ersetzt`,

@@ -147,13 +147,23 @@ func (v *vendorList) addInvoices(ctx context.Context) error {
 // voidDays is for how long after a month's latest document its void invoices are an item: a vendor may mean to leave them so.
 const voidDays = 90
 
-// addInvoicing adds what keeps invoices from being issued.
+// addInvoicing adds the overdue invoices, and what keeps others from being issued.
 func (v *vendorList) addInvoicing(ctx context.Context) error {
-	if !v.may(core.ActManageBilling) {
+	if !v.may(core.ActViewCosts) && !v.may(core.ActManageBilling) {
 		return nil
 	}
-	standing, _, err := invoicing.ReadStanding(ctx, v.shard, v.id, v.reader.Options)
+	standing, fresh, err := invoicing.ReadStanding(ctx, v.shard, v.id, v.reader.Options)
 	if err != nil || standing.From == 0 {
+		return err
+	}
+	overdue, err := standing.Overdue(ctx, v.shard, v.id, fresh)
+	for _, sum := range overdue {
+		v.add(item{Kind: core.TodayInvoicesOverdue, Severity: core.SeverityWarning, Count: sum.Count, Amount: number(sum.Gross, sum.Currency), Currency: sum.Currency}, sum.Count)
+	}
+	if err != nil || !v.may(core.ActManageBilling) {
+		return err
+	}
+	if err := v.addUndecided(ctx, &standing); err != nil {
 		return err
 	}
 	if standing.Paused {
@@ -183,6 +193,18 @@ func (v *vendorList) addInvoicing(ctx context.Context) error {
 	sold, err := shard.FromDirectory(ctx, v.reader, directory.QueryLicenses, &directory.ListLicenses{VendorID: v.id, Limit: 1})
 	if err == nil && len(sold.Items) > 0 {
 		v.add(item{Kind: core.TodayInvoicingSetup, Severity: core.SeverityInfo}, 0)
+	}
+	return err
+}
+
+// addUndecided adds the drafts that the vendor has to issue or dismiss.
+func (v *vendorList) addUndecided(ctx context.Context, standing *invoicing.Standing) error {
+	if count, _ := standing.HeldCredits(); count > 0 {
+		v.add(item{Kind: core.TodayCreditsHeld, Severity: core.SeverityWarning, Count: count}, 0)
+	}
+	months, err := standing.EarlierMonths(ctx, v.shard, v.id, v.reader.Options)
+	if len(months) > 0 {
+		v.add(item{Kind: core.TodayEarlierMonths, Severity: core.SeverityWarning, Count: int64(len(months)), Date: months[0].First().String()}, 0)
 	}
 	return err
 }

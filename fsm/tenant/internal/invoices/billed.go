@@ -110,6 +110,9 @@ func (t *Txn) applyIssueInvoice(p *license.IssueInvoice) (*license.InvoiceResult
 		t.Store.Delete(correctionsKey(t.Number, v.ID))
 	}
 	v.Later = license.InvoiceSequel{Lost: p.Lost}
+	if v.Dismissed() {
+		t.auditTerms(actionInvoiceDismiss, v.ID, actor, &p.By)
+	}
 	if err := t.replace(v); err != nil || !stored {
 		return &license.InvoiceResult{Invoice: *v}, err
 	}
@@ -159,7 +162,7 @@ func (t *Txn) bill(shares []license.Share, month uint32, invoice string) (refusa
 	return nil, nil
 }
 
-// unbill marks everything billed by an invoice as void.
+// unbill marks everything billed by an invoice as void. What was dismissed is forgotten, since nothing has to replace it.
 func (t *Txn) unbill(v *license.Invoice) error {
 	for i := range v.Lines {
 		id := v.Lines[i].LicenseID
@@ -173,6 +176,7 @@ func (t *Txn) unbill(v *license.Invoice) error {
 		if len(b.Spans) == 0 {
 			continue
 		}
+		b.Spans = slices.DeleteFunc(b.Spans, func(s license.Span) bool { return s.Invoice == v.ID && v.Dismissed() })
 		for i := range b.Spans {
 			s := &b.Spans[i]
 			s.Void = s.Void || s.Invoice == v.ID

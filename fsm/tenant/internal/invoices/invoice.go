@@ -22,8 +22,9 @@ func init() {
 // Actions in audit records about invoices. User is the invoice's id, followed by a colon and
 // the reason if it was voided.
 const (
-	actionInvoiceIssue = "invoice.issue"
-	actionInvoiceVoid  = "invoice.void"
+	actionInvoiceIssue   = "invoice.issue"
+	actionInvoiceVoid    = "invoice.void"
+	actionInvoiceDismiss = "invoice.dismiss"
 )
 
 // invoiceMonth extracts the month from an invoice's id, such as
@@ -222,6 +223,10 @@ func (t *Txn) applyVoidInvoice(p *license.VoidInvoice) (*license.InvoiceResult, 
 		return refusedInvoice(core.NotFound, core.WhyInvoiceMissing.Text()), nil
 	case v.Void:
 		return &license.InvoiceResult{Invoice: *v}, nil
+	case v.Dismissed():
+		v.Void, v.VoidedMillis, v.Later.Along = true, t.Now, p.Along
+		t.storeInvoice(v)
+		return &license.InvoiceResult{Invoice: *v, Fresh: true}, t.unbill(v)
 	case v.Voids != "":
 		return refusedInvoice(core.InvalidField, core.WhyCreditNote.In("id")), nil
 	case invalidInvoice(mirror) != "" || mirror.ID != "void-"+v.ID || mirror.Voids != v.ID || mirror.Total != -v.Total ||
