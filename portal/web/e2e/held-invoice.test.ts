@@ -60,3 +60,24 @@ test('a new vendor finds its first invoice held, and it is issued once it has th
   noErrors();
   await context.close();
 });
+
+test('months from before the vendor joined wait on Home until it dismisses them', async () => {
+  const sold = await asVendor(cluster, 'POST', '/api/v1/licenses/generate', {
+    crm_opportunity_id: 'SF-falke-2',
+    customer: { crm_account_id: 'ACC-1', name: 'Falke AG', tenant_id: 'falke' },
+    product: { id: 'ide', name: 'IDE' },
+    entitlement: { total_licenses: 5, commit_qty: 5, max_overage: 0, pricing: { commit_fee_monthly: 100, overage_per_use: 0, currency: 'EUR' } },
+    contract: { start_date: `${year - 1}-11-01`, end_date: `${year}-12-31` },
+  });
+  expect(sold.status, sold.body).toBe(201);
+
+  const { context, page, noErrors } = await openPage(browser);
+  await enter(page, cluster, 'vendor', '/');
+  await page.getByText('2 months from before you joined can be invoiced or dismissed').waitFor();
+  await page.getByRole('link', { name: 'Review' }).click();
+  await page.getByRole('button', { name: 'Dismiss all…' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Dismiss' }).click();
+  await page.getByRole('region', { name: 'Drafts', exact: true }).waitFor({ state: 'detached' });
+  noErrors();
+  await context.close();
+});

@@ -19,7 +19,7 @@ export function Today({ waiting, children }: { waiting?: boolean; children: Reac
 
 /** The item has only the month of the run, but fees in advance are for later days. */
 function OldestHeld() {
-  const oldest = useDrafts().data?.items.filter((i) => i.held === true).toSorted((a, b) => firstDayOf(a).localeCompare(firstDayOf(b)))[0];
+  const oldest = useDrafts({ held_for: 'details' }).data?.items.toSorted((a, b) => firstDayOf(a).localeCompare(firstDayOf(b)))[0];
   return oldest === undefined ? '\u00a0' : text.oldest(periodOf(oldest));
 }
 
@@ -77,6 +77,12 @@ function word(item: TodayItem, session: Session | null | undefined): ReturnType<
       return { text: text.invoicingSetup, actions: <Action to="/billing/settings">{text.actions.details}</Action> };
     case 'drafts_held':
       return { text: text.draftsHeld(count), detail: <OldestHeld />, actions: <Action to="/billing/invoices">{text.actions.review}</Action> };
+    case 'earlier_months':
+      return { text: text.earlierMonths(count), detail: text.oldest(formatMonth(item.date)), actions: <Action to="/billing/invoices">{text.actions.review}</Action> };
+    case 'credits_held':
+      return { text: text.creditsHeld(count), actions: <Action to="/billing/invoices">{text.actions.review}</Action> };
+    case 'invoices_overdue':
+      return { text: text.invoicesOverdue(count, item.amount, item.currency), actions: <Action to="/billing/invoices?payment_state=overdue">{text.actions.invoices}</Action> };
     case 'invoices_void':
       return { text: text.invoicesVoid(count), detail: text.oldest(formatMonth(item.date)), actions: <Action to={`/billing/invoices?period=${item.date.slice(0, 7)}`}>{text.actions.invoices}</Action> };
     default:

@@ -12,14 +12,16 @@ import { Restricted } from '../../../parts/Restricted';
 import { detailsText } from '../../../text/invoice-details';
 import { invoicesText as text } from '../../../text/invoices';
 import { Corrections } from './Corrections';
-import { customerOf, issuing, paths, pathTo, type Invoice } from './data';
+import { customerOf, issuing, paths, pathTo, undecidedFor, type Invoice } from './data';
 import { Downloads } from './Downloads';
-import { issueDraft } from './Drafts';
+import { dismissDraft, issueDraft } from './Drafts';
 import { Gaps } from './Gaps';
 import { Pending } from './Pending';
 import { Sheet } from './Sheet';
 
 function prospectOf(draft: Invoice): string {
+  const why = undecidedFor(draft);
+  if (why !== undefined) return text.undecided[why].text;
   if (draft.held !== true) return text.draftText(formatDay(draft.issue_date));
   return draft.gaps.length === 0 ? text.maybeIssuedText : text.heldText;
 }
@@ -50,7 +52,7 @@ export default function Draft() {
 function Actions({ draft }: { draft: Invoice }) {
   const navigate = useNavigate();
   const client = useQueryClient();
-  const [open, setOpen] = useState<'corrections' | 'issue'>();
+  const [open, setOpen] = useState<'corrections' | 'issue' | 'dismiss'>();
   const close = (): void => setOpen(undefined);
   const issue = useWrite(() => issueDraft(draft), {
     done: ({ issued, known }) => (issued.length + known === 0 ? text.nothingIssued : text.issuedSome(Math.max(1, issued.length))),
@@ -60,13 +62,26 @@ function Actions({ draft }: { draft: Invoice }) {
       void navigate(invoice === undefined ? paths.issued : pathTo('issued', invoice.invoice_id), { replace: true });
     },
   });
+  const dismiss = useWrite(() => dismissDraft(draft), {
+    done: text.dismissedSome(1),
+    failed: 'self',
+    onSuccess: () => {
+      void client.invalidateQueries({ queryKey: ['invoices'], refetchType: 'none' });
+      void navigate(paths.issued, { replace: true });
+    },
+  });
+  const undecided = undecidedFor(draft) !== undefined;
   return (
     <>
       <Button variant="default" onClick={() => setOpen('corrections')}>{text.correct}</Button>
-      <Button onClick={() => setOpen('issue')}>{draft.held === true ? text.issueAnyway : text.issueNow}</Button>
+      {undecided && <Button variant="default" onClick={() => setOpen('dismiss')}>{text.dismiss}</Button>}
+      <Button onClick={() => setOpen('issue')}>{draft.held === true && !undecided ? text.issueAnyway : text.issueNow}</Button>
       <Modal opened={open === 'corrections'} onClose={close} title={text.corrections} size="lg"><Corrections draft={draft} onClose={close} /></Modal>
       <ConfirmByName opened={open === 'issue'} onClose={close} title={text.issueQuestion(1)} action={text.issue} danger={false} busy={issue.isPending} error={issue.error} onConfirm={() => issue.mutate(undefined)}>
         {text.issueText}
+      </ConfirmByName>
+      <ConfirmByName opened={open === 'dismiss'} onClose={close} title={text.dismissQuestion(1)} action={text.dismiss} busy={dismiss.isPending} error={dismiss.error} onConfirm={() => dismiss.mutate(undefined)}>
+        {text.dismissText}
       </ConfirmByName>
     </>
   );

@@ -11,10 +11,12 @@ import { DataTable, type BulkAction, type Column } from '../../../parts/DataTabl
 import { StatusBadge } from '../../../parts/StatusBadge';
 import { invoicesText as text } from '../../../text/invoices';
 import { columns as c } from './columns';
-import { issuing, pathTo, useInvoiceSettings, type Invoice } from './data';
+import { issuing, pathTo, undecided, undecidedFor, useInvoiceSettings, type Invoice } from './data';
 import { gapsOf } from './Gaps';
 
 function completeness(i: Invoice): string {
+  const why = undecidedFor(i);
+  if (why !== undefined) return text.undecided[why].status;
   if (i.held === true) return i.gaps.length === 0 ? text.maybeIssued : text.statuses.held;
   return i.gaps.length === 0 ? text.complete : text.incomplete;
 }
@@ -23,7 +25,7 @@ function Completeness({ draft }: { draft: Invoice }) {
   const lacks = gapsOf(draft).map((gap) => text.gaps[gap]).join(' · ');
   return (
     <>
-      <StatusBadge status="gaps" mood={draft.gaps.length === 0 ? 'good' : 'warn'} label={completeness(draft)} />
+      <StatusBadge status="gaps" mood={draft.gaps.length === 0 && undecidedFor(draft) === undefined ? 'good' : 'warn'} label={completeness(draft)} />
       <Text size="xs" c="dimmed" maw={360} style={{ whiteSpace: 'normal' }}>{lacks}</Text>
     </>
   );
@@ -43,7 +45,52 @@ export function issueDraft(draft: Invoice) {
   return api.POST(issuing('/drafts/{id}/issue'), { params: { path: { id: draft.invoice_id } } });
 }
 
-const actions: readonly BulkAction<Invoice>[] = [{ label: text.issue, question: text.issueQuestion, text: text.issueText, done: text.issuedSome, run: issueDraft, stale: ['invoices'] }];
+export function dismissDraft(draft: Invoice) {
+  return api.POST(issuing('/drafts/{id}/dismiss'), { params: { path: { id: draft.invoice_id } } });
+}
+
+const stale = ['invoices', 'today'];
+
+const actions: readonly BulkAction<Invoice>[] = [
+  { label: text.issue, question: text.issueQuestion, text: text.issueText, done: text.issuedSome, run: issueDraft, stale },
+  { label: text.dismiss, question: text.dismissQuestion, text: text.dismissText, done: text.dismissedSome, applies: (i) => undecidedFor(i) !== undefined, run: dismissDraft, stale, danger: true },
+];
+
+type Why = (typeof undecided)[number];
+
+/** One request issues only so many months. */
+async function issueAll(why: Why) {
+  const once = () => api.POST(issuing('/drafts/issue'), { params: { query: { held_for: why } } });
+  const next = (answer: Awaited<ReturnType<typeof once>>): ReturnType<typeof once> =>
+    answer.data !== undefined && answer.data.months_left > 0 && answer.data.periods.length > 0 ? once().then(next) : Promise.resolve(answer);
+  return next(await once());
+}
+
+/** Says why some drafts wait, and issues or dismisses them all. */
+function Undecided({ why, monthsLeft, manages }: { why: Why; monthsLeft: number; manages: boolean }) {
+  const [open, setOpen] = useState<'issue' | 'dismiss'>();
+  const close = (): void => setOpen(undefined);
+  const words = text.undecided[why];
+  const issue = useWrite(() => issueAll(why), { stale, done: text.issuedAll, failed: 'self', onSuccess: close });
+  const dismiss = useWrite(() => api.POST(issuing('/drafts/dismiss'), { params: { query: { held_for: why } } }), { stale, done: text.dismissedAll, failed: 'self', onSuccess: close });
+  return (
+    <Group className="card no-print" justify="space-between" p="sm" px="md" gap="xs" role="group" aria-label={words.status}>
+      <Text size="sm" maw={640}>{words.text} {monthsLeft > 0 && text.monthsLeft(monthsLeft)}</Text>
+      {manages && (
+        <Group gap="xs">
+          <Button variant="default" size="xs" onClick={() => setOpen('issue')}>{text.issueAll}</Button>
+          <Button variant="default" size="xs" onClick={() => setOpen('dismiss')}>{text.dismissAll}</Button>
+        </Group>
+      )}
+      <ConfirmByName opened={open === 'issue'} onClose={close} title={words.issueQuestion} action={text.issue} danger={false} busy={issue.isPending} error={issue.error} onConfirm={() => issue.mutate(undefined)}>
+        {text.issueText}
+      </ConfirmByName>
+      <ConfirmByName opened={open === 'dismiss'} onClose={close} title={words.dismissQuestion} action={text.dismiss} busy={dismiss.isPending} error={dismiss.error} onConfirm={() => dismiss.mutate(undefined)}>
+        {text.dismissText}
+      </ConfirmByName>
+    </Group>
+  );
+}
 
 /** Counts the held drafts as billed, for a seller that has invoiced them elsewhere. */
 function AlreadyInvoiced() {
@@ -62,8 +109,8 @@ function AlreadyInvoiced() {
   );
 }
 
-/** The invoices that are about to be issued or wait for details, while there are any. */
-export function Drafts({ list }: { list: List<Invoice> }) {
+/** The invoices that are about to be issued or are held, while there are any. */
+export function Drafts({ list, monthsLeft }: { list: List<Invoice>; monthsLeft: number }) {
   const navigate = useNavigate();
   const manages = useMay('manage_billing');
   if (list.items.length === 0 && list.error === null) return null;
@@ -73,6 +120,7 @@ export function Drafts({ list }: { list: List<Invoice> }) {
         <Title order={2}>{text.drafts}</Title>
         {manages && <AlreadyInvoiced />}
       </Group>
+      {undecided.filter((why) => list.items.some((i) => i.held_for === why)).map((why) => <Undecided key={why} why={why} monthsLeft={why === 'credit' ? 0 : monthsLeft} manages={manages} />)}
       <DataTable<Invoice>
         label={text.drafts}
         name="drafts"

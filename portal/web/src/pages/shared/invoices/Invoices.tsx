@@ -20,7 +20,7 @@ import { detailsText } from '../../../text/invoice-details';
 import { invoicesText as text } from '../../../text/invoices';
 import { billingText } from '../../../text/vendors-billing';
 import { periodOf } from './covered';
-import { customerOf, isOperator, issuing, paths, pathTo, useDrafts, useInvoices, useInvoiceSettings, type Invoice, type Narrowed } from './data';
+import { customerOf, isOperator, issuing, paths, pathTo, paymentStates, useDrafts, useInvoices, useInvoiceSettings, type Invoice, type Narrowed } from './data';
 import { Drafts } from './Drafts';
 import { InvoiceTable } from './InvoiceTable';
 
@@ -29,8 +29,9 @@ const months = 24;
 /** The invoices that a vendor, or the platform, has issued or is about to. */
 export default function Invoices() {
   const { asked: period, wrong } = useMonth('period', billingText.allMonths);
-  const { customer } = useFilters(['customer']);
-  const list = useInvoices({ period, customer });
+  const { customer, payment_state: state } = useFilters(['customer', 'payment_state']);
+  const narrowed = { period, customer, payment_state: paymentStates.find((known) => known === state) };
+  const list = useInvoices(narrowed);
   const all = useInvoices({});
   const drafts = useDrafts();
   const settings = useInvoiceSettings();
@@ -51,9 +52,9 @@ export default function Invoices() {
           )}
           {(settings.data?.gaps?.length ?? 0) > 0 && <SetUp unnamed={settings.data?.seller.name === ''} />}
           {wrong}
-          <Drafts list={listOf(drafts, drafts.data?.items)} />
+          <Drafts list={listOf(drafts, drafts.data?.items)} monthsLeft={drafts.data?.months_left ?? 0} />
           {drafts.data !== undefined && drafts.data.items.length > 0 && <Title order={2} mb="sm">{text.statuses.issued}</Title>}
-          <Sums narrowed={{ period, customer }} />
+          <Sums narrowed={narrowed} />
           <InvoiceTable list={list} filters={filtersOf(all.items)} />
         </>
       )}
@@ -67,6 +68,7 @@ function filtersOf(invoices: readonly Invoice[]): Filter[] {
   return [
     { name: 'period', label: text.run, kind: 'select', options: lastMonths(months, -1).map((value) => ({ value, label: formatMonth(value) })) },
     { name: 'customer', label: text.customer, kind: 'select', options: Array.from(customers, ([value, label]) => ({ value, label })).toSorted((a, b) => a.label.localeCompare(b.label, locale)) },
+    { name: 'payment_state', label: text.status, kind: 'select', options: paymentStates.map((value) => ({ value, label: text.statuses[value] })) },
   ];
 }
 
@@ -81,7 +83,7 @@ function SetUp({ unnamed }: { unnamed: boolean }) {
 
 const figures = [['total', text.net], ['tax', text.tax], ['total_with_tax', text.total]] as const;
 
-/** The sums of the chosen month and customer: large in the most common currency, the others below. */
+/** The sums of the chosen invoices: large in the most common currency, the others below. */
 function Sums({ narrowed }: { narrowed: Narrowed }) {
   const query = useApi(['invoices', 'sums', narrowed], (signal) => api.GET(issuing('/invoices/sums'), { params: { query: narrowed }, signal }));
   const sums = query.data?.items.toSorted((a, b) => b.count - a.count) ?? [];

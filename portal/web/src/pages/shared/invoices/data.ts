@@ -61,17 +61,27 @@ export function formatRate(percent: number): string {
   return rates.format(percent / 100);
 }
 
+export const paymentStates = ['open', 'overdue', 'paid'] as const;
+
+/** Why a draft can wait for its seller to issue or dismiss it. */
+export const undecided = ['earlier_month', 'credit'] as const;
+
+export function undecidedFor(draft: Invoice) {
+  return undecided.find((why) => why === draft.held_for);
+}
+
 export interface Narrowed {
   period?: string;
   customer?: string;
+  payment_state?: (typeof paymentStates)[number];
 }
 
 /** Invoices are large, so a list reads this many before it is asked for more. */
 export const mostInvoices = 2000;
 
 /** The drafts that are held or in their draft days. */
-export function useDrafts() {
-  return useApi(['invoices', 'drafts'], (signal) => api.GET(issuing('/drafts'), { signal }));
+export function useDrafts(query: { held_for?: 'details' } = {}) {
+  return useApi(['invoices', 'drafts', query], (signal) => api.GET(issuing('/drafts'), { params: { query }, signal }));
 }
 
 /** Issued invoices and credit notes, the newest month first. */
