@@ -43,6 +43,9 @@ func sellerRows(v *apitest.Pool) map[string]userRow {
 		"GET " + at + "drafts/{id}/document":    {always(at + "drafts/x/document"), always(""), 404},
 		"PUT " + at + "drafts/{id}/corrections": {always(at + "drafts/x/corrections"), always(`{"items":[]}`), 404},
 		"POST " + at + "drafts/{id}/issue":      {always(at + "drafts/x/issue"), always(""), 404},
+		"POST " + at + "drafts/{id}/dismiss":    {always(at + "drafts/x/dismiss"), always(""), 404},
+		"POST " + at + "drafts/issue":           {always(at + "drafts/issue?held_for=credit"), always(""), 200},
+		"POST " + at + "drafts/dismiss":         {always(at + "drafts/dismiss?held_for=credit"), always(""), 200},
 		"GET " + at + "settings":                {always(at + "settings"), always(""), 200},
 		"PUT " + at + "settings":                {always(at + "settings"), always(`{}`), 200},
 		"GET " + at + "buyer":                   {always(at + "buyer?customer=nobody"), always(""), 404},
@@ -71,7 +74,7 @@ func TestCompleteInvoice(t *testing.T) {
 	apitest.Members(t, set.Body["seller"], `{"street":"Haus 2\nWeg 1","country":"DE","vat_id":"DE987654321"}`)
 	require.Equal(t, set.Body, do("PUT", "/settings", string(set.Raw)).Wants(t, 200, "").Body)
 
-	require.Empty(t, do("GET", "/drafts", "").Wants(t, 200, "").Body["items"])
+	require.Empty(t, do("GET", "/drafts?held_for=details", "").Wants(t, 200, "").Body["items"])
 	draft := apitest.Only(t, do("GET", "/drafts?period=2025-11", ""), "items")
 	apitest.Members(t, draft, `{"draft":true,"number":null,"total":2500.00,"total_with_tax":2975.00,"gaps":["buyer_address"]}`)
 	at := "/drafts/" + draft["invoice_id"].(string)

@@ -111,7 +111,7 @@ func TestTodayOfContracts(t *testing.T) {
 	require.Equal(t, []core.TodayKind{"overage_denied", "contract_ends", "cap_near", "price_raised", "refusable"}, as(core.RoleBilling))
 	require.Equal(t, []core.TodayKind{"overage_denied", "contract_ends"}, as(core.RoleViewer))
 
-	require.Equal(t, []core.TodayKind{"contract_ends", "change_scheduled", "invoicing_setup", "not_signed_up", "contract_renews"}, kindsOf(todayOf(t, apitest.VendorDo(t, vendor.Key, "GET", pathToday, ""))))
+	require.Equal(t, []core.TodayKind{"earlier_months", "contract_ends", "change_scheduled", "invoicing_setup", "not_signed_up", "contract_renews"}, kindsOf(todayOf(t, apitest.VendorDo(t, vendor.Key, "GET", pathToday, ""))))
 	require.Equal(t, []core.TodayKind{"invoicing_setup", "not_accepted"}, kindsOf(todayOf(t, apitest.VendorDo(t, stranger.Key, "GET", pathToday, ""))))
 }
 
