@@ -17,20 +17,30 @@ import (
 //go:embed stories.md
 var storyTable string
 
-// TestStories plays the table of stories.md.
+// TestStories plays the first two tables of stories.md.
 func TestStories(t *testing.T) {
 	t.Parallel()
 	for billing, cycle := range map[string]string{"monthly": "monthly", "prepaid": "yearly"} {
 		t.Run(billing, func(t *testing.T) {
 			t.Parallel()
-			var all []tale
+			var shared, own []tale // the customers of own have no other story
 			for line := range strings.Lines(storyTable) {
-				if cells := strings.Split(line, "|"); len(cells) == 10 && slices.Contains([]string{" both ", " " + billing + " "}, cells[2]) {
-					all = append(all, talesOf(t, cycle, len(all), cells[1:])...)
+				cells := strings.Split(line, "|")
+				switch {
+				case len(cells) != 10 || !slices.Contains([]string{" both ", " " + billing + " "}, cells[2]):
+				case strings.Contains(line, "has a plan") || strings.Contains(line, "its account"):
+					own = append(own, talesOf(t, cycle, 0, cells[1:])...)
+				default:
+					shared = append(shared, talesOf(t, cycle, len(shared), cells[1:])...)
 				}
 			}
-			require.Greater(t, len(all), 50)
-			tellAll(t, all, billing == "prepaid", parseDay(t, "1 Feb 2030"))
+			require.Greater(t, len(shared), 50)
+			for i := range own {
+				own[i].buyer = (i + 2) % 3
+			}
+			for _, all := range append(slices.Collect(slices.Chunk(own[1:], 3)), append(shared, own[0])) {
+				tellAll(t, all, billing == "prepaid", parseDay(t, "1 Feb 2030"))
+			}
 		})
 	}
 }
@@ -103,6 +113,7 @@ func (y story) tell(s *teller) {
 			continue
 		}
 		s.until(at)
+		s.awaitRenewals(sold)
 		for _, step := range y.steps[at] {
 			sold = y.act(s, sold, step)
 		}
@@ -121,8 +132,8 @@ func (y story) tell(s *teller) {
 	}
 }
 
-var stepForm = regexp.MustCompile(`^(give a trial of|sell|add on|change to|end it|cancel it|revoke it|annul it)(?: (\d+) seats)?(?: for (\d+))?` +
-	`(?: from (\d+ \w+(?: \d+)?))?(?: (?:until|on) (\d+ \w+(?: \d+)?))?(, renewing)?$`)
+var stepForm = regexp.MustCompile(`^(give a trial of|sell|add on|change to|end it|cancel it|correct the last day|(?:revoke|annul) (?:it|the license)|turn the renewal o(?:n|ff))` +
+	`(?: (\d+) seats)?(?: for (\d+))?(?: from (\d+ \w+(?: \d+)?))?(?: (?:until|on|to) (\d+ \w+(?: \d+)?))?(, renewing)?$`)
 
 // act takes a step, and returns the licenses that have been sold.
 func (y story) act(s *teller, sold []string, step string) []string {
@@ -137,6 +148,18 @@ func (y story) act(s *teller, sold []string, step string) []string {
 	switch verb {
 	case "revoke it", "annul it":
 		s.post(sold[len(sold)-1], strings.Fields(verb)[0])
+		if first := s.read(sold[0]); len(sold) > 1 && verb == "annul it" && first.Contract.End < s.today+refusalDays {
+			s.await("the renewal is announced", func() bool { return len(s.openChange(s.buyer, sold[0]).Refusable) > 1 })
+		}
+		return sold
+	case "revoke the license", "annul the license":
+		s.post(sold[0], strings.Fields(verb)[0])
+		return sold
+	case "turn the renewal on", "turn the renewal off":
+		s.patch(s.buyer, sold[0], object{"contract": object{"auto_renew": verb == "turn the renewal on"}})
+		return sold
+	case "correct the last day":
+		s.patch(s.buyer, sold[0], object{"contract": object{"end_date": parseDay(s.t, until)}, "correct_from": s.today})
 		return sold
 	case "cancel it":
 		s.patch(s.buyer, sold[0], object{"contract": object{"end_date": parseDay(s.t, until), "auto_renew": false}})
@@ -177,23 +200,44 @@ func (y story) act(s *teller, sold []string, step string) []string {
 			s.patch(s.buyer, sold[0], object{"contract": object{"end_date": parseDay(s.t, from) - 1}})
 		}
 	}
-	return append(sold, s.sell(count, fee, options...))
+	var l license // it may have to wait for a larger plan
+	s.must(s.vendor, "POST /licenses/generate", s.request(count, fee, options...), &l)
+	return append(sold, l.ID)
 }
 
-// customerActs takes a step of the customer's, about its first license.
+// customerActs takes a step of the customer's.
 func (s *teller) customerActs(sold []string, deed string) {
 	switch deed {
 	case "has a plan of 100 seats":
-		s.buyer = &s.customers[2] // which no other story has
 		s.must(s.operator(), "PATCH /tenants/"+s.buyer.id, object{"plan": "startup"}, nil)
+	case "upgrades its plan":
+		s.must(s.operator(), "PATCH /tenants/"+s.buyer.id, object{"plan": "enterprise"}, nil)
+	case "deletes its account":
+		s.must(s.owner(s.buyer), "POST /deletion", object{"tenant_id": s.buyer.id}, nil)
+	case "cancels the deletion":
+		s.must(s.owner(s.buyer), "DELETE /deletion", nil, nil)
+	case "refuses the license":
+		s.expect(s.gets(7), "its seats and the add-on's are refused").refuses(sold[0], "license", true)
 	case "refuses the renewal":
-		s.refuses(sold[0], "renewal", true)
+		s.refusesLast(sold[0])
+	case "refuses the add-on's renewal":
+		s.refuses(sold[1], "renewal", true)
 	case "tries to accept it":
 		listed := s.openChange(s.buyer, sold[0]).Acceptable.ID != ""
 		prices := object{"commit_fee_monthly": s.read(sold[0]).Entitlement.Pricing.Fee, "overage_per_use": 500}
 		s.expect(s.try(s.owner(s.buyer), "POST /licenses/"+sold[0]+"/accept-price", prices, nil) == listed, "it is listed as acceptable: %v", listed)
 	default:
 		require.Fail(s.t, "no such step", deed)
+	}
+}
+
+// awaitRenewals waits until the node has ended the terms that are over.
+func (s *teller) awaitRenewals(sold []string) {
+	for _, id := range sold {
+		s.await("a term ends", func() bool {
+			l := s.read(id)
+			return l.Contract.End >= s.today || l.Status == "expired" || l.Status == "revoked"
+		})
 	}
 }
 
