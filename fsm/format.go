@@ -33,7 +33,8 @@ const (
 	//	3 (0.3): one pool for a product, weights and jobs, history in segments, corrections, SCIM, erasure
 	//	4 (0.4): contracts are decided before the log, leases can be regained, a person has dated names
 	//	5 (1.0): an amendment is one item, renewals are announced, holders don't pass the queue
-	//	6 (1.2): a replacement continues the use of its lease; a renewal follows from the facts, and begins a billing cycle
+	//	6 (1.2): a replacement continues the use of its lease; a renewal follows from the facts, and begins a billing cycle;
+	//	         a fee's share names its term
 	LatestFormat Format = 6
 )
 

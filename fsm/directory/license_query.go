@@ -69,7 +69,7 @@ func (s *state) licensePage(q *ListLicenses) *LicensePage {
 }
 
 // unprovisioned answers QueryUnprovisioned. Work for a suspended tenant waits until the tenant
-// is resumed.
+// is resumed. One that is being deleted still has leases, so it learns of changes to the licenses that it has.
 func (s *state) unprovisioned(q *List) *Unprovisioned {
 	u := &Unprovisioned{}
 	active := func(id core.TenantID) bool {
@@ -86,7 +86,7 @@ func (s *state) unprovisioned(q *List) *Unprovisioned {
 			u.Next = string(of[from+n-1].ID)
 			break
 		}
-		if active(l.TenantID) {
+		if active(l.TenantID) || s.leaves(l.TenantID) && l.Synced > 0 && s.hasOutlooks() {
 			u.Licenses = append(u.Licenses, *s.licensed(l, true))
 		}
 	}

@@ -155,6 +155,7 @@ func TestNothingRenewsForALeaver(t *testing.T) {
 	s.reach("2025-12-15")
 	s.review(s.changeTenant(&ChangeTenant{ID: l.TenantID, Status: core.TenantDeleting, GraceMillis: 30 * millisPerDay}))
 	require.Equal(t, "leaving leaving", sequel(l)+" "+sequel(addOn))
+	require.Len(t, s.unprovisioned(&List{}).Licenses, 2, "or its leases would outlast the term")
 	s.reach("2026-01-05")
 	require.Equal(t, "expired until 2025-12-31, expired until 2025-12-31", standing(l)+", "+standing(addOn))
 

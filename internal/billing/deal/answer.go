@@ -114,11 +114,11 @@ func (d *Draft) Refuse(id core.LicenseID, name string, at int64, needed bool) *R
 		owedUntil = midnight(d.Now) + millisPerDay
 	}
 	event := core.EventLicenseAmended
-	switch item.Kind {
-	case core.ItemLicense:
+	switch {
+	case item.Kind == core.ItemLicense:
 		d.refuseLicense(next, &item, owedUntil)
 		event = core.EventLicenseRevoked
-	case core.ItemRenewal:
+	case IsNextRenewal(&item):
 		next.Terms.AutoRenew = false
 	default:
 		d.takeBack(next, &item, owedUntil)

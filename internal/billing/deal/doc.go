@@ -61,7 +61,7 @@
 //	scheduled  of a change: it is written, and waits for a future day
 //	grant      the terms that can wait: seats, fees, versions and seat terms. Dates never wait
 //	worse      of terms: they can cost more or give less
-//	item       what a customer can refuse: a license, an amendment, or the next renewal, which is stored only once refused
+//	item       what a customer can refuse: a license, an amendment, or a renewal, which is stored only once refused or if it is announced late
 //	note       to add an item. The customer gets a mail
 //	open       of an item: it is not refused, and its Deadline has not come
 //	join       to make open items part of a new one that covers their first day. They are then refused as one

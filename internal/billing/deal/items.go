@@ -15,16 +15,22 @@ const Window = (core.RefusalDays + 1) * millisPerDay
 
 // Name returns what the API calls an item.
 func Name(item *directory.Item) string {
-	if item.Kind == core.ItemLicense || item.Kind == core.ItemRenewal {
+	if item.Kind == core.ItemLicense || IsNextRenewal(item) {
 		return string(item.Kind)
 	}
 	return string(item.Kind) + "-" + billing.DayAt(item.FromMillis).String()
 }
 
+// IsNextRenewal reports whether an item is the renewal that has yet to begin, which is no news.
+func IsNextRenewal(item *directory.Item) bool {
+	return item.Kind == core.ItemRenewal && item.NotedMillis == 0
+}
+
 // Deadline returns the first moment at which an item can't be refused any more. The mail about a license leaves when
 // that is delivered, which for one that is not is now at the earliest.
 func Deadline(l *directory.License, item *directory.Item, now int64) int64 {
-	if item.Kind == core.ItemRenewal {
+	late := func(o directory.Item) bool { return isLateRenewal(&o) && o.FromMillis == item.FromMillis }
+	if IsNextRenewal(item) && !slices.ContainsFunc(l.Deal.Items, late) {
 		return item.FromMillis
 	}
 	return midnight(max(item.NotedMillis, item.FromMillis, cmp.Or(l.ProvisionedMillis, now), l.Deal.OfferMillis)) + Window
@@ -39,16 +45,27 @@ func OpenItems(l *directory.License, at int64) (open []directory.Item) {
 	}
 	for _, item := range l.Deal.Items {
 		neverCharged := l.Status == core.LicenseRevoked && item.FromMillis > max(l.RevokedMillis, l.Deal.OwedMillis-1)
-		if item.RefusedMillis == 0 && at < Deadline(l, &item, at) && !neverCharged {
+		isNext := isLateRenewal(&item) && l.Deal.RenewedMillis < item.FromMillis // if it comes at all
+		if item.RefusedMillis == 0 && at < Deadline(l, &item, at) && !neverCharged && !isNext {
 			open = append(open, item)
 		}
 	}
-	slices.SortStableFunc(open, func(a, b directory.Item) int { return cmp.Compare(a.FromMillis, b.FromMillis) })
+	slices.SortStableFunc(open, func(a, b directory.Item) int {
+		return cmp.Or(cmp.Compare(a.FromMillis, b.FromMillis), cmp.Compare(rank(&a), rank(&b)))
+	})
 	running := !over(l) && l.Synced > 0
 	if end := l.Terms.EndMillis; running && l.Renews() && at < end {
 		open = append(open, directory.Item{Kind: core.ItemRenewal, FromMillis: end})
 	}
 	return open
+}
+
+// rank puts a license or a renewal before the amendments of its first day.
+func rank(item *directory.Item) int {
+	if isAmendment(item) {
+		return 1
+	}
+	return 0
 }
 
 // OpenItem returns the one of OpenItems that has a name.
@@ -61,10 +78,10 @@ func OpenItem(l *directory.License, name string, at int64) (directory.Item, bool
 	return directory.Item{}, false
 }
 
-// RefusedUntil returns the end of the last day on which a license or an amendment was refused, or 0.
+// RefusedUntil returns the end of the last day on which an item that had begun was refused, or 0.
 func RefusedUntil(l *directory.License) (until int64) {
 	for _, item := range l.Deal.Items {
-		if item.RefusedMillis >= max(1, item.FromMillis) && item.Kind != core.ItemRenewal {
+		if item.RefusedMillis >= max(1, item.FromMillis) {
 			until = max(until, midnight(item.RefusedMillis)+millisPerDay)
 		}
 	}
@@ -115,7 +132,7 @@ func (d *Draft) Alternatives(l *directory.License) (all []*directory.License) {
 func (d *Draft) Needed(l *directory.License, item *directory.Item, use Use) bool {
 	others, had := d.Alternatives(l), &item.Before
 	addsSeats := fieldsOf(l, item)&seatsAndFee != 0
-	addsDays := item.Kind == core.ItemEnd && had.EndMillis != 0 && !had.AutoRenew
+	addsDays := (item.Kind == core.ItemEnd || isLateRenewal(item)) && had.EndMillis != 0 && !had.AutoRenew
 	anyUseCounts := ofEarlierRelease(item) && item.Kind != core.ItemSeats
 	return slices.ContainsFunc(use[l.ID], func(hour license.SeriesPoint) bool {
 		start, _ := license.PeriodBounds(license.ByHour, hour.Period)

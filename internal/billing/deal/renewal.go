@@ -49,13 +49,9 @@ func (d *Draft) Announce(id core.LicenseID) (renewed []directory.License) {
 	if d.byFlag() {
 		until = d.all.RenewalByFlag(l, end).EndMillis
 	}
-	long, late := until-end > 31*millisPerDay, midnight(d.Now) > end-Notice
-	item := directory.Item{
-		Kind: core.ItemEnd, FromMillis: end, Before: d.inForce(l), Fields: dateFields, BoundMillis: l.Deal.BoundMillis, TermMonths: l.TermMonths, TermDays: l.TermDays,
-	}
-	item.Before.AutoRenew = false
-	if _, noted := OpenItem(l, Name(&item), d.Now); long && late && !noted && !d.byFlag() {
-		d.note(&next, item)
+	long := until-end > 31*millisPerDay
+	if long && midnight(d.Now) > end-Notice && !d.byFlag() {
+		d.noteLateRenewal(&next)
 	}
 	next.Deal.AnnouncedMillis = end
 	if d.store(l, &next); !long {
@@ -69,10 +65,26 @@ func (d *Draft) Announce(id core.LicenseID) (renewed []directory.License) {
 	return renewed
 }
 
+// noteLateRenewal lets a license's next renewal be refused after it has begun, unless the amendment that brought it can be.
+func (d *Draft) noteLateRenewal(l *directory.License) {
+	item := directory.Item{
+		Kind: core.ItemEnd, FromMillis: l.Terms.EndMillis, Before: d.inForce(l), Fields: dateFields,
+		BoundMillis: l.Deal.BoundMillis, TermMonths: l.TermMonths, TermDays: l.TermDays,
+	}
+	if _, amended := OpenItem(l, Name(&item), d.Now); !amended {
+		item.Kind, item.NotedMillis, item.Before.AutoRenew = core.ItemRenewal, d.Now, false
+		d.note(l, item)
+	}
+}
+
+func isLateRenewal(item *directory.Item) bool {
+	return item.Kind == core.ItemRenewal && !IsNextRenewal(item)
+}
+
 // RenewalDeadline returns the first moment at which the renewal that begins at a time can't be refused any more.
 func RenewalDeadline(l *directory.License, begins, now int64) int64 {
-	if item, late := OpenItem(l, Name(&directory.Item{Kind: core.ItemEnd, FromMillis: begins}), now); late {
+	if item, amended := OpenItem(l, Name(&directory.Item{Kind: core.ItemEnd, FromMillis: begins}), now); amended {
 		return Deadline(l, &item, now)
 	}
-	return begins
+	return Deadline(l, &directory.Item{Kind: core.ItemRenewal, FromMillis: begins}, now)
 }

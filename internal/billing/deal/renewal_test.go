@@ -56,7 +56,12 @@ func TestLateAnnouncementLeavesThirtyDays(t *testing.T) {
 	}
 	y := tell(t, renews).on("12-20")
 	y.do(func(d *Draft) *Refusal { d.Announce(y.id); return nil })
-	y.record(func(l *directory.License) { l.Terms.EndMillis = at("2029-01-01") }).on("2028-01-10").refuse("end-2028-01-01", true)
+	require.Equal(t, sold+", renewal?", y.shown())
+	y.record(func(l *directory.License) {
+		l.Terms.EndMillis, l.Deal.RenewedMillis = at("2029-01-01"), at("2028-01-01")
+	}).on("2028-01-10")
+	require.Equal(t, sold+", renewal-2028-01-01?, renewal?", y.shown())
+	y.refuse("renewal-2028-01-01", true)
 	require.Equal(t, "2028-01-10 false", fmt.Sprint(lastDay(y.license().Terms.EndMillis), " ", y.license().Terms.AutoRenew))
 }
 

@@ -84,7 +84,7 @@ func (t *tenantList) addRefusable(it item, l *directory.License) {
 		if one.Kind == core.ItemLicense {
 			return l.CreatedMillis <= t.linked[l.VendorID]
 		}
-		return one.Kind == core.ItemRenewal || deal.Waits(l, now) && one.FromMillis == l.Terms.Former.UntilMillis
+		return deal.IsNextRenewal(&one) || deal.Waits(l, now) && one.FromMillis == l.Terms.Former.UntilMillis
 	})
 	if terms := l.InForce(now); len(open) > 0 && terms.CommitFeeMinor > 0 && t.accepted[l.VendorID] {
 		until := deal.Deadline(l, &open[0], now)

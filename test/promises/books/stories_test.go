@@ -149,7 +149,10 @@ func (y story) act(s *teller, sold []string, step string) []string {
 	case "revoke it", "annul it":
 		s.post(sold[len(sold)-1], strings.Fields(verb)[0])
 		if first := s.read(sold[0]); len(sold) > 1 && verb == "annul it" && first.Contract.End < s.today+refusalDays {
-			s.await("the renewal is announced", func() bool { return len(s.openChange(s.buyer, sold[0]).Refusable) > 1 })
+			s.await("the renewal is announced", func() bool {
+				listed := s.openChange(s.buyer, sold[0]).Refusable
+				return len(listed) > 0 && listed[0].Until > first.Contract.End
+			})
 		}
 		return sold
 	case "revoke the license", "annul the license":
