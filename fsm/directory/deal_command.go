@@ -135,7 +135,8 @@ type Item struct {
 	BoundMillis, TermMonths, TermDays int64
 	// Fields are the terms of Before that an amendment has changed; 0: they follow from its Kind.
 	Fields license.AmendFields `since:"5"`
-	// Prices are those that its days before NotedMillis had until then; nil: it has no such days.
+	// Prices are those that its days before NotedMillis had until then; nil: it has no such days. A refused
+	// amendment has those of all days on which it stood.
 	Prices []Price `since:"5"`
 	// FirstNotedMillis is the NotedMillis of the earliest amendment that has become part of it; 0: none has.
 	FirstNotedMillis int64 `since:"5"`

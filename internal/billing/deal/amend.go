@@ -86,6 +86,7 @@ func (d *Draft) amended(was *directory.License, c directory.AmendLicense) (*dire
 		}
 		d.schedule(&next, &kept, until)
 	}
+	d.inheritPlaces(was, &next)
 	d.setLength(was, &next, &c, from)
 	if delivered(was) {
 		d.noteAmendment(was, &next, &c, from)

@@ -122,6 +122,7 @@ func (d *Draft) Refuse(id core.LicenseID, name string, at int64, needed bool) *R
 		next.Terms.AutoRenew = false
 	default:
 		d.takeBack(next, &item, owedUntil)
+		item.Prices = pricesIn(l.Prices, item.FromMillis, d.Now+1) // they tell whether it was a cut
 	}
 	dropItems(next, func(o *directory.Item) bool { return Name(o) == name })
 	item.RefusedMillis, next.Deal.Morning = d.Now, nil
@@ -189,8 +190,10 @@ func (d *Draft) takeBack(l *directory.License, item *directory.Item, owedUntil i
 			o.Before, o.Replaced = o.Before.Amended(fields, new(d.inForce(l))), nil
 		}
 	}
-	if item.Replaced != nil {
+	if r := item.Replaced; r != nil && Waits(l, d.Now) {
 		d.noteScheduled(l)
+	} else if r != nil { // its day has come meanwhile
+		d.noteChange(l, l.Terms.Amended(fields&grantFields, &item.Before), r.Former.UntilMillis)
 	}
 }
 

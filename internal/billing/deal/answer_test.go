@@ -225,3 +225,9 @@ func TestWhatCanBeBroughtForward(t *testing.T) {
 		"the first overage seats":       {func(y *story) { y.with(seats(5, 0)).price(9, 1800, july, also(seats(9, 15)), also(cheaperUse)) }, "offered"},
 	}.see(t, early)
 }
+
+func TestReplacedRaiseCanBeRefusedAfterItsDay(t *testing.T) {
+	y := tell(t).price(5, 1500, from("03-01")).on("02-20").price(7, 1400).on("03-05").refuse("seats-2027-02-20", false)
+	require.Equal(t, sold+", 03-01 5 for 1500, price-2027-03-01?", y.shown())
+	require.Equal(t, sold, y.refuse("price-2027-03-01", false).shown())
+}

@@ -11,18 +11,6 @@ import (
 
 // After a refused cut the customer pays for the earlier seats again, so it must not pay for them as overage too.
 
-// Decline is Refuse, but leaves in a refused amendment the prices that its days had while it stood. They say whether it was a cut.
-func (d *Draft) Decline(id core.LicenseID, name string, at int64, needed bool) *Refusal {
-	l := d.License(id)
-	item, open := OpenItem(l, name, at)
-	stood := l.Prices
-	if refusal := d.Refuse(id, name, at, needed); refusal != nil || !open || !isAmendment(&item) {
-		return refusal
-	}
-	l.Deal.Items[len(l.Deal.Items)-1].Prices = pricesIn(stood, item.FromMillis, d.Now+1)
-	return nil
-}
-
 // Cuts reports whether a refused item had taken committed seats away that are paid for again.
 func Cuts(l *directory.License, item *directory.Item) bool {
 	return slices.ContainsFunc(slices.Concat(item.Prices, l.Prices), func(p directory.Price) bool {

@@ -7,6 +7,7 @@
 //	Generate, End   the vendor sells or revokes a license: sell.go, inherit.go
 //	Amend           it changes one (amend.go), which gets a day (schedule.go) and, if it is worse (compare.go), an item (note.go)
 //	Accept, Refuse  the customer answers: answer.go. items.go says what is open, and whether it was needed
+//	                leave.go says what a leaver refuses, and cut.go what a refused cut credits
 //	                What a change means for the product's other licenses: others.go
 //	Announce        the customer is told of a renewal: renewal.go. Whether there is one, the directory decides
 //	Describe        words any of these as a quote: quote.go

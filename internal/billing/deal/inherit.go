@@ -52,12 +52,8 @@ func (d *Draft) inherit(heir *directory.License, fields license.AmendFields, sou
 }
 
 // heirs returns the licenses that change because they inherit terms that one changes. They get no item: they follow again if
-// that change is accepted or refused. An add-on that gets its first committed seats is an heir itself, and changes in place.
+// that change is accepted or refused.
 func (d *Draft) heirs(was, next *directory.License) (all []*directory.License) {
-	if next.Terms.AddOn {
-		d.inheritPlaces(was, next)
-		return nil
-	}
 	had, kept := d.inForce(was), d.inForce(next)
 	changed := differences(&was.Terms, &next.Terms) | differences(&had, &kept) | differences(&kept, &next.Terms)
 	if changed&license.AmendCommitQty != 0 && next.Terms.Seats.NamedUsers == placesFor(&was.Terms, next.Terms.CommitQty) { // they only follow the seats
@@ -80,7 +76,7 @@ func (d *Draft) heirs(was, next *directory.License) (all []*directory.License) {
 // inheritPlaces gives an add-on that had no committed seats, and so no places of its own, those in proportion to its license.
 func (d *Draft) inheritPlaces(was, next *directory.License) {
 	first := was.Terms.CommitQty == 0 && next.Terms.CommitQty > 0 || d.inForce(was).CommitQty == 0 && d.inForce(next).CommitQty > 0
-	if !first || next.Deal.Inherited&license.AmendNamedUsers == 0 {
+	if !next.Terms.AddOn || !first || next.Deal.Inherited&license.AmendNamedUsers == 0 {
 		return
 	}
 	if from := d.source(next, max(next.Terms.StartMillis, d.Now)); from != nil {

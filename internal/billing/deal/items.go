@@ -81,7 +81,7 @@ func OpenItem(l *directory.License, name string, at int64) (directory.Item, bool
 // RefusedUntil returns the end of the last day on which an item that had begun was refused, or 0.
 func RefusedUntil(l *directory.License) (until int64) {
 	for _, item := range l.Deal.Items {
-		if item.RefusedMillis >= max(1, item.FromMillis) {
+		if item.RefusedMillis >= max(1, item.FromMillis) && !IsNextRenewal(&item) {
 			until = max(until, midnight(item.RefusedMillis)+millisPerDay)
 		}
 	}

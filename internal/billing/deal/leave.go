@@ -63,13 +63,13 @@ func (d *Draft) refuseEach(id core.LicenseID, items []directory.Item, chosen []c
 		if !open || !slices.Contains(chosen, choice{name, false}) || item.FromMillis == returned && item.Kind != core.ItemEnd {
 			continue
 		}
-		if slices.Contains(chosen, choice{name, true}) { // once its day has come, it would return without an item
+		if slices.Contains(chosen, choice{name, true}) { // so that it doesn't return
 			l.Deal.Items = slices.Clone(l.Deal.Items)
 			l.Deal.Items[slices.IndexFunc(l.Deal.Items, func(o directory.Item) bool { return o.RefusedMillis == 0 && Name(&o) == name })].Replaced = nil
 		} else if item.Replaced != nil {
 			returned = item.Replaced.Former.UntilMillis
 		}
-		if refusal := d.Decline(id, name, at, false); refusal != nil {
+		if refusal := d.Refuse(id, name, at, false); refusal != nil {
 			return refusal
 		}
 	}

@@ -19,9 +19,15 @@ func (d *Draft) noteSale(l *directory.License) {
 
 // noteScheduled notes a scheduled change that is worse and has no item.
 func (d *Draft) noteScheduled(l *directory.License) {
-	had, from := d.inForce(l), l.Terms.Former.UntilMillis
-	noted := slices.ContainsFunc(l.Deal.Items, func(o directory.Item) bool { return o.RefusedMillis == 0 && o.FromMillis == from })
-	if Waits(l, d.Now) && isWorse(&had, &l.Terms) && !noted {
+	if Waits(l, d.Now) {
+		d.noteChange(l, d.inForce(l), l.Terms.Former.UntilMillis)
+	}
+}
+
+// noteChange notes that the written terms take the place of others on a day, if they are worse and have no item.
+func (d *Draft) noteChange(l *directory.License, had license.Contract, from int64) {
+	noted := slices.ContainsFunc(l.Deal.Items, func(o directory.Item) bool { return o.RefusedMillis == 0 && o.FromMillis == from && !isLateRenewal(&o) })
+	if isWorse(&had, &l.Terms) && !noted {
 		item := directory.Item{FromMillis: from, Before: had, Fields: together(differences(&had, &l.Terms))}
 		item.Kind = kindOf(&item, &l.Terms)
 		d.note(l, item)

@@ -45,7 +45,7 @@ func TestWhenAChangeApplies(t *testing.T) {
 		"or withdraws it":                   {func(y *story) { y.price(4, 9000); y.on("02-12"); y.price(5, 1000) }, sold},
 		"or moves it":                       {func(y *story) { y.price(5, 2000); y.price(5, 3000, from("07-01")) }, sold + ", 07-01 5 for 3000, price-2027-07-01?"},
 		"and is back once they are refused": {func(y *story) { y.price(5, 2000); y.price(10, 4000); y.refuse("seats-2027-02-10", false) }, raised},
-		"also after its day":                {func(y *story) { y.price(3, 600); y.price(10, 4000); y.on("03-05"); y.refuse("seats-2027-02-10", false) }, sold + ", 03-01 3 for 600"},
+		"also after its day":                {func(y *story) { y.price(3, 600); y.price(10, 4000); y.on("03-05"); y.refuse("seats-2027-02-10", false) }, sold + ", 03-01 3 for 600, seats-2027-03-01?"},
 		"a discount is withdrawn":           {func(y *story) { y.price(5, 500, from("07-01")); y.price(5, 1000) }, sold + ", price-2027-07-01?"},
 		"which is refused":                  {func(y *story) { y.price(5, 500, from("07-01")); y.price(5, 900); y.refuse("price-2027-07-01", false) }, sold + ", 07-01 5 for 500"},
 		"or adds seats":                     {func(y *story) { y.price(5, 2000); y.on("02-12"); y.price(10, 4000) }, sold + ", 02-12 10 for 4000, seats-2027-02-12?"},

@@ -58,7 +58,7 @@ func RefuseUnneeded(ctx context.Context, r *shard.Reader, d *deal.Draft, at int6
 		l := d.License(d.Original[i].ID)
 		var unneeded []directory.Item
 		for _, item := range deal.OpenItems(l, at) {
-			if item.Kind == core.ItemRenewal || l.Synced == 0 {
+			if deal.IsNextRenewal(&item) || l.Synced == 0 {
 				continue
 			}
 			then := deal.New(d.After(), at)

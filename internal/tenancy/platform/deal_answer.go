@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cloudlicenses/cloudlicenses/fsm"
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
 	"github.com/cloudlicenses/cloudlicenses/internal/billing"
@@ -71,7 +72,7 @@ func refuse(ctx context.Context, r *shard.Reader, d *deal.Draft, id core.License
 			return false, err
 		}
 	}
-	return needed, refusalOf(d.Decline(id, name, d.Now, needed))
+	return needed, refusalOf(d.Refuse(id, name, d.Now, needed))
 }
 
 // refuseUnneeded refuses what no checkout has needed of the items that a tenant could refuse at a time, as it ends the
@@ -183,11 +184,11 @@ func OpenChanges(ctx context.Context, s *shard.Shard, r *shard.Reader, list dire
 		next = page.Next
 	}
 	for _, one := range ids {
-		open, err := openChange(ctx, r, list.TenantID, one, now)
+		open, err := openChange(ctx, r, list.TenantID, one, now, s.Format())
 		if err != nil {
 			return nil, "", err
 		}
-		if open != nil && (id != "" || open.Quote.Waits || len(open.Refusable) > 0 && open.Refusable[0].Kind != core.ItemRenewal) {
+		if open != nil && (id != "" || open.Quote.Waits || len(open.Refusable) > 0 && open.Refusable[0].Item != string(core.ItemRenewal)) {
 			all = append(all, *open)
 		}
 	}
@@ -195,7 +196,7 @@ func OpenChanges(ctx context.Context, s *shard.Shard, r *shard.Reader, list dire
 }
 
 // openChange returns what a tenant can accept or refuse of a license, or nil.
-func openChange(ctx context.Context, r *shard.Reader, tenant core.TenantID, id core.LicenseID, now int64) (*OpenChange, error) {
+func openChange(ctx context.Context, r *shard.Reader, tenant core.TenantID, id core.LicenseID, now int64, f fsm.Format) (*OpenChange, error) {
 	product, err := shard.FromDirectory(ctx, r, directory.QueryProduct, &directory.GetProduct{ID: id})
 	if shard.IsRefusal(err) {
 		return nil, nil
@@ -230,7 +231,7 @@ func openChange(ctx context.Context, r *shard.Reader, tenant core.TenantID, id c
 		open.Acceptable = &Acceptable{deal.ChangeID(l), invoicing.QuoteChange(licenses, accepted, id, now)}
 	}
 	for _, item := range items {
-		d, name := deal.New(licenses, now), deal.Name(&item)
+		d, name := newDraft(licenses, now, f), deal.Name(&item)
 		needed, err := refuse(ctx, r, d, id, name)
 		if err != nil {
 			return nil, err

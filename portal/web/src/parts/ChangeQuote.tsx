@@ -15,8 +15,7 @@ import { allUnits, units } from './metering';
 import { ProblemAlert } from './ProblemAlert';
 import { renewalInWords } from './renewal';
 
-/** It has a `renewal` only if the license doesn't renew although `auto_renew` is on. */
-export type Quote = Schemas['ChangeQuote'] & { renewal?: Schemas['LicenseRenewal'] };
+export type Quote = Schemas['ChangeQuote'];
 
 const text = changesText.quote;
 const typingMillis = 250;
