@@ -220,7 +220,9 @@ type ChangeQuote struct {
 	PastDays         json.Number     `json:"past_days,omitzero"`
 	PastDaysBefore   json.Number     `json:"past_days_before,omitzero"`
 	RefusableUntil   string          `json:"refusable_until,omitzero"`
+	Renewal          LicenseRenewal  `json:"renewal,omitzero"`
 	Replaces         ReplacedTerms   `json:"replaces,omitzero"`
+	Successors       []Successor     `json:"successors,omitzero"`
 	Terms            []QuotedTerm    `json:"terms"`
 	ThisMonth        *json.Number    `json:"this_month"`
 	ThisMonthBefore  *json.Number    `json:"this_month_before"`
@@ -646,6 +648,7 @@ type LicenseChangeContract struct {
 	BillingCycle OptionalBillingCycle `json:"billing_cycle,omitzero"`
 	CycleStart   CycleStart           `json:"cycle_start,omitzero"`
 	EndDate      *string              `json:"end_date,omitzero"`
+	Renewal      LicenseRenewal       `json:"renewal,omitzero"`
 	StartDate    *string              `json:"start_date,omitzero"`
 }
 
@@ -680,6 +683,14 @@ type LicenseEndsAt = string
 type LicensePage struct {
 	Items      []License  `json:"items"`
 	NextCursor NextCursor `json:"next_cursor"`
+}
+
+// LicenseRenewal defines model for LicenseRenewal.
+type LicenseRenewal struct {
+	EndDate   string `json:"end_date,omitzero"`
+	LicenseID string `json:"license_id,omitzero"`
+	Reason    string `json:"reason,omitzero"`
+	Renews    bool   `json:"renews"`
 }
 
 // LicenseStatus defines model for LicenseStatus.
@@ -849,6 +860,7 @@ type NewLicenseContract struct {
 	BillingCycle OptionalBillingCycle `json:"billing_cycle,omitzero"`
 	CycleStart   CycleStart           `json:"cycle_start,omitzero"`
 	EndDate      *string              `json:"end_date"`
+	Renewal      LicenseRenewal       `json:"renewal,omitzero"`
 	StartDate    string               `json:"start_date"`
 }
 
@@ -1714,6 +1726,13 @@ type StateHash struct {
 // Subcode defines model for Subcode.
 type Subcode = string
 
+// Successor defines model for Successor.
+type Successor struct {
+	LicenseID string       `json:"license_id"`
+	StartDate string       `json:"start_date"`
+	Total     *json.Number `json:"total"`
+}
+
 // Tenant defines model for Tenant.
 type Tenant struct {
 	Company    string        `json:"company"`
@@ -2047,12 +2066,13 @@ type VendorLicense struct {
 
 // VendorLicenseContract defines model for VendorLicenseContract.
 type VendorLicenseContract struct {
-	AutoRenew    bool         `json:"auto_renew"`
-	BilledUntil  string       `json:"billed_until,omitzero"`
-	BillingCycle BillingCycle `json:"billing_cycle"`
-	CycleStart   CycleStart   `json:"cycle_start,omitzero"`
-	EndDate      *string      `json:"end_date"`
-	StartDate    *string      `json:"start_date"`
+	AutoRenew    bool           `json:"auto_renew"`
+	BilledUntil  string         `json:"billed_until,omitzero"`
+	BillingCycle BillingCycle   `json:"billing_cycle"`
+	CycleStart   CycleStart     `json:"cycle_start,omitzero"`
+	EndDate      *string        `json:"end_date"`
+	Renewal      LicenseRenewal `json:"renewal,omitzero"`
+	StartDate    *string        `json:"start_date"`
 }
 
 // VendorLicenseCustomer defines model for VendorLicenseCustomer.
