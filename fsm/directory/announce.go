@@ -8,7 +8,7 @@ import (
 )
 
 // QueryRenewals lists licenses whose automatic renewal is to be announced, the earliest first. One leaves the list
-// once its Deal.AnnouncedMillis is set. Those of a suspended tenant wait until it is resumed.
+// once its Deal.AnnouncedMillis is set.
 var QueryRenewals = Query[ListRenewals, LicensePage]{Op: 43, Since: 5}
 
 // ListRenewals queries the renewals that begin up to a time, after one with an end and an id.
@@ -33,7 +33,7 @@ func listRenewals(s *state, q *ListRenewals) *LicensePage {
 		if l.Terms.EndMillis > q.UntilMillis || len(page.Items) == core.MaxListLimit {
 			break
 		}
-		if t := s.tenants[l.TenantID]; t != nil && t.Status == core.TenantActive {
+		if t := s.tenants[l.TenantID]; t != nil && (t.Status == core.TenantActive || t.Status == core.TenantSuspended) {
 			page.Items = append(page.Items, *l)
 		}
 	}

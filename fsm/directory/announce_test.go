@@ -46,7 +46,7 @@ func TestRenewalIsListedUntilItIsAnnounced(t *testing.T) {
 	require.Empty(t, listRenewals(s, &ListRenewals{UntilMillis: end - 1}).Items)
 	require.Empty(t, listRenewals(s, &ListRenewals{UntilMillis: end, AfterMillis: end, AfterID: l.ID}).Items)
 	s.tenants[l.TenantID].Status = core.TenantSuspended
-	require.Empty(t, listRenewals(s, &ListRenewals{UntilMillis: end}).Items)
+	require.Len(t, listRenewals(s, &ListRenewals{UntilMillis: end}).Items, 1, "it renews all the same")
 	s.changeLicense(l, func() { l.Deal.AnnouncedMillis = l.Terms.EndMillis })
 	require.Empty(t, s.licenses.unannounced)
 	s.advance(l.Terms.EndMillis)

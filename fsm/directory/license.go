@@ -66,6 +66,7 @@ func (s *state) generateLicense(c *GenerateLicense) *LicenseResult {
 	s.supersede(l, &l.Terms)
 	l.Terms.AutoRenew = l.Terms.AutoRenew && !s.superseded(l, &l.Terms)
 	s.licenses.add(l)
+	s.touch(l)
 	s.admitCustomer(c.VendorID, c.CRMAccount, c.Company, c.TenantID)
 	s.changeLicense(l, func() {
 		if provision {
@@ -206,6 +207,7 @@ func (s *state) want(l *License) {
 		case link != nil:
 			l.Deal.AcceptedMillis = max(l.Deal.AcceptedMillis, link.AcceptedMillis)
 		}
+		s.waiveBridged(l)
 		l.Status, l.Revision = core.LicenseGenerated, max(l.Revision, l.Refused+1)
 		return
 	}
@@ -364,7 +366,8 @@ func (s *state) takeBack(l *License, refused uint64) {
 		l.Terms, l.Prices, l.TermMonths, l.TermDays, l.Before = b.Terms, b.Prices, b.TermMonths, b.TermDays, nil
 		l.Deal.Agreed = b.Agreed
 		if b.Deal != nil && !l.over() {
-			l.Deal = *b.Deal
+			tookOver := l.Deal.TookOverMillis
+			l.Deal, l.Deal.TookOverMillis = *b.Deal, tookOver
 		}
 		// Another license may follow by now.
 		l.Terms.AutoRenew = l.Terms.AutoRenew && !s.superseded(l, &l.Terms)

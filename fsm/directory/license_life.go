@@ -157,7 +157,7 @@ func (s *state) endTerm(l *License) {
 		after = now
 	}
 	outlook, next := s.licenses.beside(l).mains().outlook(l, s.leaves(l.TenantID), after)
-	if outlook.Lapse != "" || !l.Terms.AutoRenew {
+	if outlook.Lapse != "" || next.EndMillis <= end {
 		s.setOutlook(l, outlook)
 		s.expire(l)
 		return

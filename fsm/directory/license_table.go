@@ -227,11 +227,14 @@ func keyLicense(id core.LicenseID) []byte { return append([]byte{kindLicense}, i
 // changeLicense calls change to modify l, and updates the table and the record on disk. A
 // license's identity (ids, vendor, tenant, opportunity, product) stays, but see handOver.
 func (s *state) changeLicense(l *License, change func()) {
+	was := l.facts()
 	s.licenses.unlist(l)
 	change()
 	s.licenses.list(l)
 	s.put(keyLicense(l.ID), l)
-	s.touch(l)
+	if l.facts() != was {
+		s.touch(l)
+	}
 }
 
 // inTheWay returns a license of the same tenant, vendor and product whose contract overlaps

@@ -114,7 +114,7 @@ func TestUnprovisionedLists(t *testing.T) {
 	s := crowded()
 	var want []LicenseResult
 	for _, l := range s.licenses.unfinished {
-		if tenant := s.tenants[l.TenantID]; tenant != nil && tenant.Status == core.TenantActive {
+		if tenant := s.tenants[l.TenantID]; tenant != nil && (tenant.Status == core.TenantActive || tenant.Status == core.TenantDeleting && l.Synced > 0) {
 			want = append(want, *s.licensed(l, true))
 		}
 	}

@@ -46,6 +46,7 @@ func (p Product) Mismatch(own *License, terms *license.Contract, now int64) *Lic
 		switch {
 		case o == own || o.over() || !terms.AddOn && !o.Terms.AddOn:
 		case !lastsUntil(terms, max(o.Terms.StartMillis, now)) || !lastsUntil(&o.Terms, max(terms.StartMillis, now)):
+		case o.isReplacedBy(terms.StartMillis), own != nil && own.isReplacedBy(o.Terms.StartMillis):
 		case terms.Currency != o.Terms.Currency:
 			return refuseLicense(core.InvalidField, core.WhyNotThePools.In("entitlement/pricing/currency", o.ID))
 		case terms.Seats.Metering != o.Terms.Seats.Metering:
@@ -53,6 +54,11 @@ func (p Product) Mismatch(own *License, terms *license.Contract, now int64) *Lic
 		}
 	}
 	return nil
+}
+
+// isReplacedBy reports whether a license's successor has begun by a time.
+func (l *License) isReplacedBy(at int64) bool {
+	return !l.Terms.AddOn && l.Outlook.MaxMillis != 0 && l.Outlook.MaxMillis <= at
 }
 
 // revision returns a digest of the licenses, which any change to one of them changes.

@@ -95,8 +95,10 @@ func (m mains) outlook(l *License, leaving bool, after int64) (o Outlook, next R
 	return o, next
 }
 
-// countsFor reports whether a license bears on the renewal of another: it is delivered, or they wait together.
-func (l *License) countsFor(other *License) bool { return l.Synced > 0 || other.Synced == 0 }
+// countsFor reports whether a license bears on the renewal of another: it is delivered, or no further from that than the other.
+func (l *License) countsFor(other *License) bool {
+	return l.Synced > 0 || other.Synced == 0 && (l.Revision > 0 || other.Revision == 0)
+}
 
 // successor returns the next license after one, of those that count for another, or nil.
 func (m mains) successor(l, asking *License) *License {

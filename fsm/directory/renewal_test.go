@@ -131,21 +131,44 @@ func TestSuccessorLeavesTheFlagAlone(t *testing.T) {
 }
 
 func TestLateSuccessorEndsTheBridge(t *testing.T) {
-	for unfit, want := range map[bool]string{true: "expired until 2026-01-10", false: "expired until 2025-12-31"} {
+	for _, unfit := range []bool{true, false} {
 		s, l := provisioned()
 		next := s.sold("2026-01-01 2026-12-31 renews waits")
-		s.changeLicense(next, func() { next.Unfit = unfit }) // then the days on which it waits are free
+		s.changeLicense(next, func() { next.Unfit = unfit })
 		s.reach("2026-01-11")
 		require.Equal(t, "provisioned until 2026-12-31", standing(l))
 		require.Equal(t, core.OK, s.provisionLicense(&ProvisionLicense{VendorID: l.VendorID, ID: next.ID, CRMAccount: next.Account()}).Code)
 		require.Equal(t, "provisioned until 2026-12-31", standing(l), "the group may still refuse it")
 		s.synced(next)
 		s.reach("2026-01-11")
-		require.Equal(t, want, standing(l))
+		require.Equal(t, "expired until 2026-01-10", standing(l))
+		require.Equal(t, "2026-01-11", day(next.Deal.AcceptedMillis), "no day is charged twice")
 		require.Nil(t, s.licenses.beside(l).Holder(next, &next.Terms, fsm.LatestFormat), "it can be amended")
 		s.reach("2027-01-01")
 		require.Equal(t, "provisioned until 2027-12-31", standing(next))
 	}
+}
+
+func TestSuccessorThatIsDeliveredInTimeKeepsItsDistance(t *testing.T) {
+	s, l := provisioned()
+	next := s.sold("2026-07-01 2026-12-31 waits")
+	s.reach("2026-03-01")
+	s.provisionLicense(&ProvisionLicense{VendorID: l.VendorID, ID: next.ID, CRMAccount: next.Account()})
+	earlier := s.synced(next).Terms
+	require.Equal(t, "provisioned until 2026-06-30", standing(l))
+	earlier.StartMillis = dayMillisOf("2026-05-01")
+	require.Same(t, l, s.licenses.beside(l).Holder(next, &earlier, fsm.LatestFormat))
+}
+
+func TestAddOnMustMatchOnlyTheLicensesBesideIt(t *testing.T) {
+	s, l := provisioned()
+	next := s.sold("2026-01-01 2026-12-31")
+	next.Terms.Currency = "USD"
+	terms := next.Terms
+	terms.AddOn = true
+	require.Nil(t, s.licenses.beside(l).Mismatch(nil, &terms, midYear))
+	terms.StartMillis -= millisPerDay
+	require.NotNil(t, s.licenses.beside(l).Mismatch(nil, &terms, midYear))
 }
 
 func TestNothingRenewsForALeaver(t *testing.T) {

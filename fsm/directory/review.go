@@ -7,11 +7,23 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
-// What an event means for the renewals of other licenses. A command touches the licenses that it changes, and ends with a review
+// What an event means for the renewals of other licenses. A command touches the licenses whose facts it changes, and ends with a review
 // of their products, so that no event has to know the rule.
 
 // maxRevised bounds LicenseResult.Revised. The leader tells their groups of the others.
 const maxRevised = 100
+
+// facts are all that the outlooks of a product depend on in one of its licenses.
+type facts struct {
+	start, end, months, days, renewed, tookOver int64
+	renews, sent, delivered, refused            bool
+	status                                      core.LicenseStatus
+}
+
+func (l *License) facts() facts {
+	t := &l.Terms
+	return facts{t.StartMillis, t.EndMillis, l.TermMonths, l.TermDays, l.Deal.RenewedMillis, l.Deal.TookOverMillis, t.AutoRenew, l.Revision > 0, l.Synced > 0, l.refused(), l.Status}
+}
 
 func (s *state) touch(licenses ...*License) {
 	if s.hasOutlooks() {
@@ -76,6 +88,15 @@ func (s *state) reviewTenant(id core.TenantID) {
 	}
 }
 
+// waiveBridged frees a license that is about to be delivered of the days that a renewal has served meanwhile.
+func (s *state) waiveBridged(l *License) {
+	for _, o := range s.licenses.beside(l).mains() {
+		if s.hasOutlooks() && o.bridges(l) && overlap(&o.Terms, &l.Terms) {
+			l.Deal.AcceptedMillis = max(l.Deal.AcceptedMillis, min(s.meta.ClockMillis, cmp.Or(o.Terms.EndMillis, never)))
+		}
+	}
+}
+
 // endBridges lets a license that has just been delivered end the renewal that has covered its days meanwhile. It takes over on
 // the first day that it charges.
 func (s *state) endBridges(l *License) {
@@ -84,7 +105,9 @@ func (s *state) endBridges(l *License) {
 		if o.Terms.StartMillis >= l.Terms.StartMillis || !overlap(&o.Terms, &l.Terms) {
 			continue
 		}
-		s.changeLicense(l, func() { l.Deal.TookOverMillis = from })
+		if from > l.Terms.StartMillis {
+			s.changeLicense(l, func() { l.Deal.TookOverMillis = from })
+		}
 		if cmp.Or(o.Terms.EndMillis, never) <= from {
 			continue
 		}

@@ -70,7 +70,7 @@ func (d *Draft) amended(was *directory.License, c directory.AmendLicense) (*dire
 	if from <= d.today(&next) { // what it states applies at once, and the rest of a scheduled change keeps its day
 		kept, until = withTerms(had, c.Fields, &c.Terms), was.Terms.Former.UntilMillis
 	}
-	if refusal := cmp.Or(d.checkTerms(was, written), checkDay(written, &kept, c.EffectiveMillis)); refusal != nil {
+	if refusal := cmp.Or(d.checkTerms(was, written), checkDay(was, written, &kept, c.EffectiveMillis)); refusal != nil {
 		return nil, refusal
 	}
 	if from < d.today(&next) {
@@ -137,9 +137,13 @@ func (d *Draft) checkTerms(l *directory.License, t *license.Contract) *Refusal {
 }
 
 // checkDay rejects a named day that would never come, and terms that can't apply until the written ones do.
-func checkDay(written, kept *license.Contract, named int64) *Refusal {
+func checkDay(was *directory.License, written, kept *license.Contract, named int64) *Refusal {
+	last := written.EndMillis
+	if written.AutoRenew {
+		last = was.Outlook.MaxMillis
+	}
 	switch {
-	case written.EndMillis != 0 && !written.AutoRenew && named > written.EndMillis:
+	case last != 0 && named > max(last, written.EndMillis):
 		return invalid(core.WhyAfterEnd.In("effective_date"))
 	case kept.Seats.Metering != written.Seats.Metering: // by then the pool's meters run
 		return invalid(core.WhyMeteringFixed.In("entitlement/metering"))

@@ -64,6 +64,7 @@ func (d *Draft) noteAmendment(was, next *directory.License, c *directory.AmendLi
 			item.FromMillis = begins
 		}
 		item.Fields, worse = item.Fields|dateFields, true
+		item.Before.AutoRenew = was.Renews() // or else only the item has given these days
 	}
 	if worse || movesStart(was, next) {
 		d.note(next, d.joined(was, next, item))

@@ -102,3 +102,13 @@ func TestChangeWaitsForTheRenewalAtMost(t *testing.T) {
 	y := tell(t, renews, ends("07-01")).yearly().price(3, 600)
 	require.Equal(t, "01-01 5 for 1000, 07-01 3 for 600", listed(y.license().Prices))
 }
+
+func TestDayAfterTheLastRenewalIsRefused(t *testing.T) {
+	y := tell(t, renews).followed().first().risk().price(9, 1800, from("2028-03-01"))
+	require.Contains(t, y.answer(), "effective_date")
+}
+
+func TestUsedDaysOfAnExtensionAreOwedIfNoRenewalGaveThem(t *testing.T) {
+	y := tell(t).sell("02-10", 2, 400, addOn, renews).on("12-01").end("2028-04-01").on("2028-01-20").refuse("end-2028-01-01", true)
+	require.Equal(t, "2028-01-20", lastDay(y.license().Terms.EndMillis))
+}

@@ -50,7 +50,7 @@ func creditRefused(ctx context.Context, s *shard.Shard, l *directory.License, si
 			continue
 		}
 		until := item.RefusedMillis + time.Minute.Milliseconds() // by when the tenant's group has the earlier terms
-		if deal.Cuts(l, &item) {
+		if deal.Cuts(l, &item) && s.Format() >= 6 {
 			if err := shrinkOverage(ctx, s, l, &item, until); err != nil {
 				return err
 			}

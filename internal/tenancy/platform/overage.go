@@ -96,10 +96,7 @@ func credit(ctx context.Context, s *shard.Shard, l *directory.License, c deal.Cr
 	o := &c.Charge
 	adjust := license.Adjust{
 		VendorID: l.VendorID, LicenseID: o.LicenseID, Month: uint32(billing.DayAt(o.AtMillis).Month()), Sequence: o.Sequence,
-		Reason: "A cut of the committed seats was refused",
-	}
-	if s.Format() >= 6 {
-		adjust.CommittedMillis = o.AtMillis
+		Reason: "A cut of the committed seats was refused", CommittedMillis: o.AtMillis,
 	}
 	for left, stays := o.Uses, o.Uses-c.Uses; left > stays; {
 		id := sha256.Sum256(fmt.Appendf(nil, "cut %d %d %d", o.Sequence, left, stays))
