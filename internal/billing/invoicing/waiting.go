@@ -135,6 +135,9 @@ func decideAll(ctx context.Context, s *shard.Shard, vendor core.VendorID, why He
 				return p.decide(ctx, &run, due, by, on)
 			})
 		}
+		if err == nil && run.Applied == "" { // nothing has waited
+			run.Applied = v.r.Freshness().Applied
+		}
 		return run, err
 	})
 	done.Written = run.Written
