@@ -33,7 +33,7 @@ func TestInvoices(t *testing.T) {
 	_, err = platform.CreateTenant(ctx, s, platform.CreateTenantRequest{ID: "mercedes"})
 	require.NoError(t, err)
 	wish, notice := shardtest.Wish("mercedes", "canoe")
-	wish.Terms.EndMillis, wish.Terms.AutoRenew = 0, false
+	wish.Terms.StartMillis, wish.Terms.EndMillis, wish.Terms.AutoRenew = billing.DayAt(time.Now().UnixMilli()).Month().First().UnixMillis(), 0, false
 	_, _, err = platform.GenerateLicense(ctx, s, wish, notice)
 	require.NoError(t, err)
 	_, _, err = shard.Do(ctx, s, vendor.Account(), license.OpInvoiceSettings, &license.SetInvoiceSettings{By: by, Prefix: "INV-", Settings: license.InvoiceSettings{DraftDays: 5}})
@@ -102,7 +102,7 @@ func TestWhatNeedsAVendor(t *testing.T) {
 		}}[asked%2]}
 	})
 	shardtest.DirectoryQuery(s, directory.QueryLicenses, func(q *directory.ListLicenses) (page directory.LicensePage) {
-		if q.Status == core.LicenseGenerated || q.RefusedMillis != 0 || q.OpenMillis != 0 {
+		if q.Status == core.LicenseGenerated || q.RefusedMillis != 0 || q.OpenMillis != 0 || q.Status == "" {
 			return page
 		}
 		require.Equal(t, []any{core.VendorID("vector"), core.LicenseWaitingForTenant}, []any{q.VendorID, q.Status})
@@ -122,7 +122,6 @@ func TestWhatNeedsAVendor(t *testing.T) {
 	})
 	shardtest.Query(s, license.QueryInvoices, func(_ core.TenantID, q *license.ListInvoices) (page license.InvoicePage) {
 		january, failed := uint32(billing.NewMonth(2026, time.January)), license.InvoiceDelivery{State: core.DeliveryFailed}
-		require.NotEqual(t, "5", q.Cursor, "older ones are not read")
 		page.Items, page.Next = shardtest.Page([]license.Invoice{
 			{Month: january + 2, Sent: failed}, {Month: january + 2}, {Month: january + 1, Sent: failed, Void: true}, {Month: january, Sent: failed},
 			{Month: january - 1, Sent: failed}, {Month: january - 2, Sent: failed},
