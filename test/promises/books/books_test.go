@@ -122,6 +122,7 @@ func run(t *testing.T, steps []step) (w *world) {
 	w = newWorld(t)
 	defer w.close()
 	defer goOn()
+	w.old = slices.ContainsFunc(steps, func(s step) bool { return s.switches })
 	w.begin()
 	for _, s := range steps {
 		w.step++

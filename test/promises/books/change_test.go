@@ -2,6 +2,7 @@ package books
 
 import (
 	"maps"
+	"math"
 	"reflect"
 	"slices"
 )
@@ -42,7 +43,7 @@ type refusable struct {
 }
 
 func (w *world) openChange(c *customer, license string) openChange {
-	return append(list[openChange](w, w.owner(c), "/changes?consistency=linearizable&license_id="+license), openChange{})[0]
+	return append(list[openChange](w, w.admin(c), "/changes?consistency=linearizable&license_id="+license), openChange{})[0]
 }
 
 // monthFee returns the fee of a license in the costs of the running month.
@@ -55,7 +56,7 @@ func (w *world) monthFee(c *customer, license string) (fee float64) {
 			}
 		}
 	}
-	w.must(w.owner(c), "GET /costs?consistency=linearizable", nil, &costs)
+	w.must(w.admin(c), "GET /costs?consistency=linearizable", nil, &costs)
 	for _, v := range costs.Vendors {
 		for _, p := range v.Products {
 			if p.License == license {
@@ -94,14 +95,14 @@ func (w *world) awaitTerms(c *customer, license string, t terms) {
 // acceptTerms has a customer accept a scheduled change.
 func (w *world) acceptTerms(c *customer, license string, fee, perUse float64) {
 	quoted := w.openChange(c, license).Acceptable.Quote
-	w.must(w.owner(c), "POST /licenses/"+license+"/accept-price", object{"commit_fee_monthly": fee, "overage_per_use": perUse}, nil)
+	w.must(w.admin(c), "POST /licenses/"+license+"/accept-price", object{"commit_fee_monthly": fee, "overage_per_use": perUse}, nil)
 	w.judgeQuotes(c, license, quoted)
 }
 
 // refuseItem reports whether a customer could refuse an item.
 func (w *world) refuseItem(c *customer, license, item string) bool {
 	listed, quotes := w.openChange(c, license).Refusable, make([]quote, 1)
-	refused := w.try(w.owner(c), "POST /licenses/"+license+"/refuse", object{"item": item}, &quotes[0])
+	refused := w.try(w.admin(c), "POST /licenses/"+license+"/refuse", object{"item": item}, &quotes[0])
 	at := slices.IndexFunc(listed, func(r refusable) bool { return r.Item == item })
 	if refused != (at >= 0) {
 		w.broken("M3, other items are listed than can be refused", "%s of %s is refused: %v; listed are %+v", item, license, refused, listed)
@@ -122,7 +123,11 @@ func (w *world) defaultDay(d *deal, t terms) day {
 	case adds, corrects, !t.worseThan(d.had), d.since > w.today, d.delivered == w.today:
 		return w.today
 	}
-	return max(d.cycleEnd(d.monthOf(w.today)), d.billedUntil) + 1
+	end := d.cycleEnd(d.monthOf(w.today))
+	if d.renews && !w.old { // a renewal begins a cycle
+		end = min(end, d.end)
+	}
+	return max(end, d.billedUntil) + 1
 }
 
 // amend has the vendor send a price and the terms that change, perhaps with a day in a field.
@@ -181,6 +186,12 @@ func (d *deal) correct(from, until day, fee float64) {
 func (w *world) acceptChanges() {
 	for i := range w.deals {
 		if d := &w.deals[i]; !d.over && d.scheduled(w.today) {
+			if has, t := d.days[max(w.today, d.since)].terms, d.written; t.fee < has.fee || t.fee == has.fee && t.seats > has.seats {
+				if w.openChange(&w.customers[d.buyer], d.license).Acceptable.ID != "" {
+					w.broken("M3, a cheaper change can be brought forward", "%s: %+v after %+v", d.product, t, has)
+				}
+				continue
+			}
 			w.acceptTerms(&w.customers[d.buyer], d.license, d.written.fee, usePrice)
 			d.agree(max(w.today, d.since), d.written)
 		}
@@ -194,7 +205,7 @@ func (w *world) askForSeats(d *deal, c *customer) {
 	}
 	path := "/licenses/" + d.license + "/seat-request"
 	if d.written.seats <= 4 && d.waits < w.today &&
-		w.try(w.owner(c), "PUT "+path, object{"commit_qty": 2 * d.written.seats}, &asked) && w.try(w.vendor, "POST "+path+"/grant", asked, nil) {
+		w.try(w.admin(c), "PUT "+path, object{"commit_qty": 2 * d.written.seats}, &asked) && w.try(w.vendor, "POST "+path+"/grant", asked, nil) {
 		d.agree(w.today, d.written.twice())
 	}
 }
@@ -222,7 +233,7 @@ func (w *world) refuseRenewal(d *deal, c *customer) {
 	d.renews = false
 }
 
-// refuse has a customer refuse its license, or the seats or the later end that the vendor adds on the next day.
+// refuse has a customer refuse its license, or the added seats, the cut or the later end that the vendor enters on the next day.
 func (w *world) refuse(d *deal, c *customer, kind string, uses bool, days day) {
 	w.pass(w.today + 1)
 	before, at := d.written, len(d.items)
@@ -234,28 +245,37 @@ func (w *world) refuse(d *deal, c *customer, kind string, uses bool, days day) {
 	case kind == "seats" && before.seats <= 4:
 		w.amend(d, before.twice(), "", 0)
 		d.items[at].kind = kind
+	case kind == "cut" && before.seats > 1 && !w.old:
+		w.amend(d, terms{math.Round(before.fee / 2), before.seats / 2, before.shared}, "effective_date", w.today)
+		d.items[at].kind = kind
 	case kind == "end":
 		w.moveEnd(d, 1)
 	}
 	if at == len(d.items) {
 		return
 	}
-	it, listed := &d.items[at], w.openChange(c, d.license).Refusable
-	at = slices.IndexFunc(listed, func(r refusable) bool { return r.Kind == kind && r.Until == it.last })
-	if at < 0 {
+	it, listed := d.items[at], w.openChange(c, d.license).Refusable
+	shown := slices.IndexFunc(listed, func(r refusable) bool {
+		return (r.Kind == kind || kind == "cut" && r.Kind == "seats") && r.Until == it.last
+	})
+	if shown < 0 {
 		w.giveUp("M3, an item can't be refused for 30 days", "%+v is not among %+v", it, listed)
 	}
+	overage := d.overage
 	if uses {
 		w.pass(it.first)
-		w.use(d, c, d.days[w.today].seats+1)
+		w.use(d, c, max(d.days[w.today].seats, before.seats)+1)
 	}
 	if w.pass(w.today + days); d.over || kind == "end" && d.renews && it.first <= w.today {
 		return // the promises don't say whether the earlier term would have renewed
 	}
-	if refused := w.refuseItem(c, d.license, listed[at].Item); refused != (w.today <= it.last) {
+	if refused := w.refuseItem(c, d.license, listed[shown].Item); refused != (w.today <= it.last) {
 		w.giveUp("M3, an item can't be refused for 30 days", "%+v is refused: %v", it, refused)
 	} else if refused {
-		d.takeOut(it, before, w.today)
+		if kind == "cut" && d.overage > overage { // one seat above the earlier commitment was asked for, unless it was shared
+			d.overage = overage + map[bool]float64{false: usePrice}[before.shared]
+		}
+		d.takeOut(&d.items[at], before, w.today)
 		w.pass(w.today + 1)
 	}
 }
@@ -269,10 +289,11 @@ func (d *deal) takeOut(it *item, before terms, today day) {
 	switch it.last = 0; it.kind {
 	case "license":
 		d.end, d.renews, d.over = min(d.end, max(from-1, d.own()-1, d.billedUntil)), false, true
-		d.keepBilled(max(from, d.own()))
+		d.keepBilled(max(from, d.own()), horizon)
+		d.keepBilled(d.own(), d.delivered)
 	case "end":
 		d.end = from - 1
-	case "seats":
+	case "seats", "cut":
 		d.set(from, before)
 		d.written = before
 	}

@@ -23,6 +23,22 @@ func (d day) month() day          { return d - day(d.time().Day()-1) }
 func (d day) plus(months int) day { return dayAt(d.time().AddDate(0, months, 0)) }
 func (d day) nextMonth() day      { return d.month().plus(1) }
 
+// after returns the day that follows whole months from this one. A month that is too short for it counts in full.
+func (d day) after(months int) day { return min(d.plus(months), d.month().plus(months+1)) }
+
+// on returns a day of the month that is so many after this one's, or its last day if it is too short.
+func (d day) on(months, number int) day {
+	return min(d.month().plus(months)+day(number), d.month().plus(months+1)) - 1
+}
+
+// keeps returns the day on which months begin from this day on: as before, if one begins today.
+func (d day) keeps(number int) int {
+	if d.on(0, number) == d {
+		return number
+	}
+	return d.time().Day()
+}
+
 func (d day) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
 
 // UnmarshalText reads a day, a time, or a month as its first day.
@@ -37,6 +53,8 @@ const (
 	overageSeats = 10
 	refusalDays  = 30
 )
+
+var cycleMonths = map[string]int{"monthly": 1, "quarterly": 3, "yearly": 12}
 
 // terms are what a vendor has stated together.
 type terms struct {
@@ -85,6 +103,7 @@ type deal struct {
 	fromDay          bool // its months begin on the day on which it did
 	start, end       day
 	since            day                 // the start of its latest license
+	renewed          day                 // the start of its latest renewal since the switch
 	billedUntil      day                 // by the vendor's earlier system
 	billed           [horizon][2]float64 // the monthly fee at which that has billed each day: at least, at most
 	months           int                 // of a renewal
@@ -146,9 +165,9 @@ func (d *deal) monthOf(at day) day { return (at - d.shift()).month() }
 
 // cycleEnd returns the last day of the billing cycle that has a month of the deal.
 func (d *deal) cycleEnd(month day) day {
-	next := d.monthOf(d.since)
+	next := d.monthOf(max(d.since, d.renewed))
 	for next <= month {
-		next = next.plus(map[string]int{"monthly": 1, "quarterly": 3, "yearly": 12}[d.cycle])
+		next = next.plus(cycleMonths[d.cycle])
 	}
 	return next + d.shift() - 1
 }
@@ -183,9 +202,9 @@ func (d *deal) mayHaveBilled(from, to day, fee float64) {
 	}
 }
 
-// keepBilled lets the days from one on cost no more than the vendor's earlier system has billed.
-func (d *deal) keepBilled(from day) {
-	for at := from; at < horizon; at++ {
+// keepBilled lets the days from one until before another cost no more than the vendor's earlier system has billed.
+func (d *deal) keepBilled(from, until day) {
+	for at := from; at < until; at++ {
 		d.lower(at, at, d.billed[at][0], d.billed[at][1])
 	}
 }
@@ -201,8 +220,10 @@ func (d *deal) renew(until day) {
 type customer struct {
 	id, country, vatID string
 	key                string // empty: it has not signed up
+	token              string // of a service account, if it has one
 	accepted, deleted  day    // 0: it has not accepted the vendor; it stays
 	left, used         bool
+	leaving, upgraded  bool  // of the regular customer: it is deleting its account; its plan has no limit
 	entered, own       party // by the vendor, and by itself
 }
 

@@ -8,14 +8,15 @@ import (
 
 // step is one event of a history. It does nothing where it doesn't apply, so any step can be left out.
 type step struct {
-	text string
-	act  func(*world)
-	idle bool // it changes nothing that a restore could lose
+	text     string
+	act      func(*world)
+	idle     bool // it changes nothing that a restore could lose
+	switches bool // the cluster is in format 5 until this step
 }
 
-func does(text string, act func(*world)) step { return step{text, act, false} }
+func does(text string, act func(*world)) step { return step{text: text, act: act} }
 
-func idles(text string, act func(*world)) step { return step{text, act, true} }
+func idles(text string, act func(*world)) step { return step{text: text, act: act, idle: true} }
 
 // author writes the history of a seed.
 type author struct{ *rand.Rand }
@@ -35,14 +36,24 @@ func history(seed uint64) []step {
 	}{
 		{12, true, a.wait}, {3, true, a.sell}, {4, true, a.use}, {4, true, a.details}, {1, true, a.audit},
 		{9, true, a.amend}, {3, false, a.refuse}, {2, false, a.end}, {2, false, a.leave}, {3, false, a.settings}, {7, false, a.correct}, {4, false, a.disaster},
+		{6, true, a.termEnds}, {7, true, a.sellBeside}, {7, true, a.changeSale}, {2, false, a.leaveChains}, {3, false, a.hold},
 	} {
 		if k.always || !a.oneIn(4) {
 			kinds = append(kinds, slices.Repeat([]func() step{k.write}, k.weight)...)
 		}
 	}
-	steps := []step{a.terms(), a.sell(), a.sell(), a.details(), a.details(), a.details(), a.details()}
-	for range 45 {
+	steps := []step{a.terms(), a.sell(), a.sell(), a.beginChain(), a.sellBeside(), a.details(), a.details(), a.details(), a.details()}
+	if a.oneIn(2) {
+		steps = slices.Insert(steps, 0, does("the operator trusts the vendor, so days before today are owed", func(w *world) {
+			w.must(w.operator(), "PATCH /vendors/tool-de", object{"trusted": true}, nil)
+			w.trusted = true
+		}))
+	}
+	for range 55 {
 		steps = append(steps, pick(a, kinds...)())
+	}
+	if a.oneIn(3) {
+		steps = slices.Insert(steps, 5+a.IntN(45), step{text: "the cluster switches to format 6", act: (*world).switchFormat, switches: true})
 	}
 	return steps
 }
@@ -116,7 +127,7 @@ func (a author) amend() step {
 }
 
 func (a author) refuse() step {
-	kind, uses, days := pick(a, "license", "seats", "end"), a.oneIn(2), pick[day](a, 0, 12, refusalDays, refusalDays+1)
+	kind, uses, days := pick(a, "license", "seats", "cut", "end"), a.oneIn(2), pick[day](a, 0, 12, refusalDays, refusalDays+1)
 	if a.oneIn(4) {
 		return a.dealStep("the customer refuses the renewal", (*world).refuseRenewal)
 	}
@@ -131,7 +142,11 @@ func (a author) end() step {
 		return pick(a, a.dealStep("the vendor revokes", func(w *world, d *deal, _ *customer) { w.revoke(d) }),
 			a.dealStep("the vendor annuls", func(w *world, d *deal, _ *customer) { w.annul(d) }))
 	}
-	return a.dealStep(fmt.Sprint("the vendor moves an end by ", months, " months"), func(w *world, d *deal, _ *customer) { w.moveEnd(d, months) })
+	return a.dealStep(fmt.Sprint("the vendor moves an end by ", months, " months"), func(w *world, d *deal, _ *customer) {
+		if w.moveEnd(d, months); months > 0 { // a change of the same day would be part of the extension
+			w.pass(w.today + 1)
+		}
+	})
 }
 
 func (a author) leave() step {
@@ -148,7 +163,7 @@ func (a author) details() step {
 		return does(fmt.Sprint("customer ", buyer, " enters its address in ", place), func(w *world) {
 			if c := &w.customers[buyer]; c.key != "" && c.deleted == 0 {
 				c.own = address(c.id, street, place[0], place[1])
-				w.must(w.owner(c), "PUT /billing-details", object{"buyer": c.own}, nil)
+				w.must(w.admin(c), "PUT /billing-details", object{"buyer": c.own}, nil)
 			}
 		})
 	}
@@ -205,3 +220,82 @@ func (a author) disaster() step {
 }
 
 func (author) audit() step { return idles("an auditor calls", (*world).audit) }
+
+// chainStep is a step that concerns one of the chains that have a live license.
+func (a author) chainStep(text string, act func(*world, *chain)) step {
+	n := a.IntN(6)
+	return does(text, func(w *world) {
+		for i := range w.chains {
+			if ch := &w.chains[(n+i)%len(w.chains)]; !w.customers[regular].left && w.choose(ch, "") != nil {
+				w.say("%s", ch.product)
+				act(w, ch)
+				w.judgeChain(ch)
+				return
+			}
+		}
+	})
+}
+
+// saleStep is a step that concerns one license of a chain.
+func (a author) saleStep(text string, act func(*world, *chain, *sale)) step {
+	which := pick(a, "license", "add-on", "successor")
+	return a.chainStep(fmt.Sprintf("%s (of the %s)", text, which), func(w *world, ch *chain) {
+		s := w.choose(ch, which)
+		w.say("%s", s.id)
+		act(w, ch, s)
+	})
+}
+
+func (a author) order(months ...int) order {
+	return order{months: pick(a, months...), cycle: pick(a, "monthly", "quarterly", "yearly"), fromDay: a.oneIn(2), renews: !a.oneIn(5)}
+}
+
+func (a author) beginChain() step {
+	o := a.order(1, 3, 3, 12)
+	o.begins, o.late = pick[day](a, 0, 0, -20, -70, -300), pick(a, 0, 0, 1, 1, 29, 30, 31)
+	return does(fmt.Sprintf("the vendor begins a chain with %+v", o), func(w *world) { w.beginChain(o) })
+}
+
+func (a author) sellBeside() step {
+	added, next := a.order(0, 0, 1, 2), a.order(3, 12)
+	next.begins, next.tooLarge = pick[day](a, 0, 0, 10, 45), a.oneIn(3)
+	addOn := a.chainStep(fmt.Sprintf("the vendor adds on %+v", added), func(w *world, ch *chain) { w.addOn(ch, added) })
+	successor := a.chainStep(fmt.Sprintf("the vendor sells the successor %+v", next), func(w *world, ch *chain) { w.succeed(ch, next) })
+	return pick(a, a.beginChain(), addOn, addOn, successor, successor, does("the regular customer gets a larger plan", (*world).upgradePlan))
+}
+
+func (a author) termEnds() step {
+	s := a.chainStep("the next term ends", func(w *world, ch *chain) { w.pass(w.nextEnd(ch) + 1) })
+	s.idle = true
+	return s
+}
+
+func (a author) changeSale() step {
+	on, how, days, states := !a.oneIn(3), pick(a, "annul", "revoke", "refuse"), pick[day](a, 0, 12, 40), pick(a, "", "", "renews", "corrects")
+	flag := a.saleStep(fmt.Sprint("the vendor sets auto_renew to ", on), func(w *world, _ *chain, s *sale) { w.setFlag(s, on) })
+	drop := a.saleStep(how, func(w *world, ch *chain, s *sale) { w.drop(ch, s, how) })
+	return pick(a, flag, flag, drop, drop, a.saleStep("the customer refuses the renewal", (*world).stopRenewal),
+		a.saleStep(fmt.Sprintf("tomorrow the vendor moves the end to %d days later, and states %q", days, states), func(w *world, _ *chain, s *sale) {
+			w.shorten(s, days, states)
+		}))
+}
+
+func (a author) leaveChains() step {
+	days, deletes := pick[day](a, 1, 10, 22), !a.oneIn(3)
+	if a.oneIn(5) {
+		return a.chainStep(fmt.Sprint("the regular customer leaves, and deletes its tenant: ", deletes), func(w *world, ch *chain) { w.leaveChains(ch, deletes) })
+	}
+	return a.chainStep(fmt.Sprint("the regular customer deletes its tenant, and cancels that ", int(days), " days after a term"), func(w *world, ch *chain) {
+		w.nearlyLeave(ch, days)
+	})
+}
+
+func (a author) hold() step {
+	dismisses, all, amount, creditFirst := a.oneIn(2), a.oneIn(2), pick(a, 100.0, 600), a.oneIn(2)
+	decides := fmt.Sprintf("the vendor decides on held drafts (dismisses: %v, all: %v)", dismisses, all)
+	return pick(a, does(decides, func(w *world) { w.decideHeld(dismisses, all) }),
+		a.saleStep(fmt.Sprintf("the vendor credits %v and ends early (credit first: %v); next month %s", amount, creditFirst, decides), func(w *world, _ *chain, s *sale) {
+			w.cancelByHand(s, amount, creditFirst)
+			w.decideHeld(dismisses, all)
+		}))
+}

@@ -32,6 +32,7 @@ type document struct {
 		Rate, Amount float64
 	}
 	Gaps     []string
+	HeldFor  string `json:"held_for"`
 	Delivery struct{ State string }
 }
 
@@ -103,6 +104,8 @@ func (w *world) judgeDocuments(automatic bool) {
 			w.broken("M4, an incomplete invoice leaves by itself", "%s lacks %v", v.Number, v.Gaps)
 		}
 		w.judgeSums(&v)
+		w.judgeFees(&v)
+		w.judgeHolding(&v, all[:i])
 		w.judgeCorrection(&v, all[:i])
 	}
 }
@@ -127,7 +130,7 @@ func (w *world) judgeCorrection(v *document, earlier []document) {
 			return o.License == l.License && (o.Kind == "commit") == (l.Kind == "commit") && o.Start <= l.End && l.Start <= o.End
 		}
 		billed := sum(earlier, func(_ *document, o line) bool { return same(o) })
-		if v.Voids == "" && l.License != "" && billed > 0.001 && (of == nil || !of.valid() || !slices.ContainsFunc(of.Lines, same)) {
+		if v.Voids == "" && l.License != "" && billed > 0.001 && !w.beginsResold(l) && (of == nil || !of.valid() || !slices.ContainsFunc(of.Lines, same)) {
 			w.broken("M4, a correction doesn't name its invoice", "%s changes %.2f that were billed for %s from %s", v, billed, l.Product, l.Start)
 		}
 	}
@@ -141,8 +144,9 @@ func (w *world) judgeCorrection(v *document, earlier []document) {
 	if v.Voids != "" && (differ(v.Total, -of.Total) || differ(v.Gross, -of.Gross)) {
 		w.broken("M4, a void is not canceled in full", "%s voids %s", v, of)
 	}
+	corrections := slices.DeleteFunc(slices.Clone(w.documents[len(w.lost):]), func(o document) bool { return o.Corrects != of.Number })
 	credits := sum([]document{*of}, func(_ *document, l line) bool { return l.Kind == "commit" && l.Amount < 0 }) // of other licenses, beside its additions
-	if left := sum(w.documents[len(w.lost):], func(o *document, _ line) bool { return o == of || o.Corrects == of.Number }); left < min(credits, of.Total)-0.001 {
+	if left := sum(append([]document{*of}, corrections...), func(*document, line) bool { return true }); left < min(credits, of.Total)-0.001 {
 		w.broken("M4, more is credited than was billed", "%.2f are left of %s", left, of)
 	}
 }
@@ -162,7 +166,11 @@ func (w *world) judgeTax(v *document) {
 		w.broken("M4, a gap is not shown", "%s lacks the seller's VAT ID", v.Number)
 	}
 	for _, l := range v.Lines {
-		if l.License != "" && v.Tax.Rate > 0 && !slices.Contains(w.rates[l.Start:l.End+1], v.Tax.Rate) {
+		replaces := func(o document) bool { // a fee that was billed in advance keeps its rate
+			return o.State == "void" && o.Tax.Rate == v.Tax.Rate && o.Issued < l.Start &&
+				slices.ContainsFunc(o.Lines, func(was line) bool { return was.License == l.License && was.Start == l.Start })
+		}
+		if l.License != "" && v.Tax.Rate > 0 && !slices.Contains(w.rates[l.Start:l.End+1], v.Tax.Rate) && !slices.ContainsFunc(w.documents, replaces) {
 			w.broken("M4, the tax rate is not that of the time of supply", "%s", v)
 		}
 	}
@@ -182,15 +190,18 @@ func sum(documents []document, counts func(*document, line) bool) (total float64
 
 // billed returns what valid documents bill of a deal's commit fee of a month.
 func (w *world) billed(d *deal, month day) float64 {
-	return sum(w.documents, func(_ *document, l line) bool {
-		return l.Product == d.product && l.Kind == "commit" && d.monthOf(l.Start) == month
-	})
+	return sum(w.settled(), func(_ *document, l line) bool { return d.feeOf(month)(l) })
+}
+
+func (d *deal) feeOf(month day) func(line) bool {
+	return func(l line) bool { return l.Product == d.product && l.Kind == "commit" && d.monthOf(l.Start) == month }
 }
 
 const rounding = 0.03 // of a deal's lines of a month
 
 // audit holds the vendor's overviews, the customers' costs and the journal against the deals and the documents.
 func (w *world) audit() {
+	w.judgeHeldCredits()
 	for month := firstDay.month().plus(-1); month <= w.today; month = month.nextMonth() {
 		var shown struct{ Revenue []figures }
 		w.must(w.vendor, "GET /billing/overview?period="+month.period(), nil, &shown)
@@ -198,7 +209,7 @@ func (w *world) audit() {
 		for i := range w.customers {
 			if c := &w.customers[i]; c.accepted != 0 && c.deleted == 0 {
 				var shown struct{ Totals []figures }
-				w.must(w.owner(c), "GET /costs?consistency=linearizable&period="+month.period(), nil, &shown)
+				w.must(w.admin(c), "GET /costs?consistency=linearizable&period="+month.period(), nil, &shown)
 				w.judgeMonth("the costs of "+c.id, month, shown.Totals, c)
 			}
 		}
@@ -227,6 +238,9 @@ func (w *world) judgeMonth(view string, month day, currencies []figures, only *c
 			least, most := d.costs(month)
 			add(&earned, least, most)
 			elsewhere, _ := d.split(month)
+			if w.dismissed(d.feeOf(month)) {
+				elsewhere = [2]float64{least, most}
+			}
 			invoiced := w.billed(&d, month) + sum(w.documents, func(v *document, l line) bool {
 				return v.Period == month && l.Product == d.product && l.Kind != "commit"
 			})
@@ -234,11 +248,20 @@ func (w *world) judgeMonth(view string, month day, currencies []figures, only *c
 			sure = sure && !d.unsure
 		}
 	}
+	if only == nil || only == &w.customers[regular] {
+		least, most, invoiced, known := w.chainCosts(month)
+		add(&earned, least, most)
+		add(&billed, invoiced, invoiced)
+		sure = sure && known
+	}
 	if shown.Commit < earned[0] || shown.Commit > earned[1] {
 		w.broken("M3, a month's fees differ from the deals", "%s in %s: %.2f, not %.2f", month.period(), view, shown.Commit, earned)
 	}
 	own := sum(w.documents, func(v *document, l line) bool {
 		return v.Period == month && l.License == "" && (only == nil || v.Account == only.account())
+	})
+	own -= sum(w.settled()[len(w.documents):], func(v *document, _ line) bool { // what was credited by hand has become a lower fee
+		return v.Period == month && (only == nil || v.Account == only.account())
 	})
 	if rest := shown.Total - shown.NotInvoiced; sure && (rest < billed[0] || rest > billed[1] || len(w.lost) == 0 && differ(own, shown.Corrections)) {
 		w.broken("M4, a difference is not shown", "%s in %s: %+v, but %.2f are billed, with corrections of %.2f", month.period(), view, shown, billed, own)
@@ -287,7 +310,7 @@ func (w *world) judgeEnd() {
 		for month := day(0); month < w.today+400; month = month.nextMonth() {
 			_, rest := d.split(month)
 			least, most := rest[0], rest[1]
-			if w.customers[d.buyer].accepted == 0 {
+			if w.customers[d.buyer].accepted == 0 || w.dismissed(d.feeOf(month)) {
 				least, most = 0, 0
 			}
 			if billed := w.billed(d, month); billed > most+rounding {
@@ -300,6 +323,9 @@ func (w *world) judgeEnd() {
 		if differ(overage, d.overage) {
 			w.broken("M4, overage on invoices differs from use", "%s: %.2f, not %.2f", d.product, overage, d.overage)
 		}
+	}
+	for i := range w.chains {
+		w.judgeSoldDays(&w.chains[i])
 	}
 	for _, v := range w.documents {
 		w.judgeOwnLines(&v)
@@ -320,10 +346,19 @@ func (w *world) judgeOwnLines(v *document) {
 			continue
 		}
 		given := sum(w.documents, func(_ *document, o line) bool { return o.Description == l.Description })
-		if given < l.Amount-0.001 || given == 0 && billed > 0.001 && !w.dropped(l) {
+		if given < l.Amount-0.001 || given == 0 && billed > 0.001 && !w.dropped(l) && !w.stoodIn(l) {
 			w.broken("M4, a replacement loses or repeats the vendor's lines", "%s of %s: %.2f", l.Description, v.Number, given)
 		}
 	}
+}
+
+// stoodIn reports whether a credit by hand has stood for a dismissed one. A replacement then has the lower fee in its place.
+func (w *world) stoodIn(l line) bool {
+	return slices.ContainsFunc(w.documents, func(v document) bool {
+		return w.decidedOn(v.Corrects, true) > 0 && slices.ContainsFunc(w.documents, func(o document) bool {
+			return (o.Number == v.Corrects || o.Corrects == v.Corrects) && slices.ContainsFunc(o.Lines, func(own line) bool { return own.Description == l.Description })
+		})
+	})
 }
 
 // dropped reports whether the vendor has voided a correction with this line.

@@ -25,13 +25,16 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/cli/manage"
 	"github.com/cloudlicenses/cloudlicenses/internal/delivery/notify"
 	"github.com/cloudlicenses/cloudlicenses/internal/node"
+	"github.com/cloudlicenses/cloudlicenses/internal/node/engine"
 	"github.com/cloudlicenses/cloudlicenses/internal/security/dnstxt"
+	"github.com/cloudlicenses/cloudlicenses/internal/security/secrets"
 )
 
 // site is a node with what surrounds it: a clock, DNS, mail and the vendor's billing system.
 type site struct {
 	t      *testing.T
 	dir    string
+	kek    []byte
 	node   *node.Node
 	starts int
 	ahead  atomic.Int64 // of the machine's clock
@@ -48,14 +51,13 @@ type post struct {
 	id, body string
 }
 
-var kek = bytes.Repeat([]byte{7}, 32)
-
 func newWorld(t *testing.T) *world {
-	w := &world{t: t, dir: t.TempDir(), mails: map[string][]string{}, given: map[string]string{}, issued: map[string]document{}}
+	w := &world{t: t, dir: t.TempDir(), kek: bytes.Repeat([]byte{7}, 32)}
+	w.mails, w.given, w.issued, w.named = map[string][]string{}, map[string]string{}, map[string]document{}, map[day]bool{}
 	var err error
 	w.dns, err = dnstxt.Listen("127.0.0.1:0")
 	require.NoError(t, err)
-	require.NoError(t, os.WriteFile(w.path("kek.key"), fmt.Appendf(nil, "%x\n", kek), 0o600))
+	require.NoError(t, os.WriteFile(w.path("kek.key"), fmt.Appendf(nil, "%x\n", w.kek), 0o600))
 	w.client.Transport = &http.Transport{}
 	w.system = httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		if body, err := io.ReadAll(r.Body); err == nil {
@@ -70,6 +72,8 @@ func newWorld(t *testing.T) *world {
 func (s *site) path(name string) string { return filepath.Join(s.dir, name) }
 
 func (s *site) dataDir() string { return s.path(fmt.Sprint("node-", s.starts)) }
+
+func (s *site) now() time.Time { return time.Now().Add(time.Duration(s.ahead.Load())) }
 
 func (s *site) setClock(to time.Time) { s.ahead.Store(int64(time.Until(to))) }
 
@@ -90,16 +94,31 @@ func (s *site) start() {
 	edge, admin := listen(), listen()
 	var err error
 	s.node, err = node.Start(node.Config{
-		ID: "n1", Version: "test", DataDir: s.dataDir(), KEKs: [][]byte{kek}, Domain: "localhost", Region: "eu-central", Zone: "a",
+		ID: "n1", Version: "test", DataDir: s.dataDir(), KEKs: [][]byte{s.kek}, Domain: "localhost", Region: "eu-central", Zone: "a",
 		Edge: edge, Admin: admin, EdgeURL: "http://" + edge.Addr().String(), AdminURL: "http://" + admin.Addr().String(),
 		RaftAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0", BootstrapExpect: 1, Groups: 2, Replicas: 1,
 		Resolver: s.dns.Addr(), Mailer: s, MailFrom: notify.Address{Email: "noreply@example.com"},
 		Webhooks: notify.WebhookConfig{AllowHTTP: true, AllowNetworks: []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}},
-		Now:      func() time.Time { return time.Now().Add(time.Duration(s.ahead.Load())) },
+		Now:      s.now,
 		Tuning:   cluster.Tuning{ClockPatience: -1}, Logger: slog.New(slog.DiscardHandler),
 	})
 	require.NoError(s.t, err)
 	require.NoError(s.t, s.node.Open(s.t.Context()))
+}
+
+// foundInFormat5 leaves the folder of a new cluster that holds the format of release 1.1.0.
+func (s *site) foundInFormat5() {
+	keys, err := secrets.NewKeys(s.kek)
+	require.NoError(s.t, err)
+	e, err := engine.Start(engine.Config{
+		Format: 5, NodeID: "n1", Version: "test", DataDir: s.dataDir(), KEKs: keys, Domain: "localhost", Region: "eu-central", Zone: "a",
+		RaftAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0", BootstrapExpect: 1, Groups: 2, Replicas: 1,
+		Now: s.now, Tuning: cluster.Tuning{ClockPatience: -1}, Logger: slog.New(slog.DiscardHandler),
+	})
+	require.NoError(s.t, err)
+	require.NoError(s.t, e.Boot(s.t.Context()))
+	require.NoError(s.t, e.Node.HoldFormat(true))
+	require.NoError(s.t, e.Node.Shutdown(s.t.Context()))
 }
 
 func (s *site) stop() {
@@ -123,6 +142,10 @@ func (s *site) cluster(args ...string) {
 	cmd.SetArgs(args)
 	cmd.SetOut(io.Discard)
 	require.NoError(s.t, cmd.ExecuteContext(s.t.Context()))
+}
+
+func (s *site) finishUpgrade() {
+	s.cluster("upgrade", "--finish", "--admin", s.node.Config().AdminURL, "--admin-token-file", s.dataDir()+"/admin.token")
 }
 
 // caller is somebody with a token at a host. Operators have no host.

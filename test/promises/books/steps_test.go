@@ -24,7 +24,7 @@ func (w *world) sell(o offer) {
 		return
 	}
 	if c.key == "" {
-		w.signUp(c)
+		w.signUpWithAdmin(c)
 	}
 	w.sales++
 	d := deal{product: fmt.Sprint("p", w.sales), buyer: o.buyer, cycle: o.cycle, fromDay: o.fromDay, start: w.today + o.begins, months: o.months, renews: o.renews}
@@ -90,7 +90,7 @@ func (w *world) accept(buyer int) {
 	if c.accepted != 0 || !slices.ContainsFunc(w.deals, func(d deal) bool { return d.buyer == buyer && !d.over }) {
 		return
 	}
-	w.must(w.owner(c), "POST /vendors/tool-de/accept", nil, nil)
+	w.must(w.admin(c), "POST /vendors/tool-de/accept", nil, nil)
 	c.accepted = w.today
 	for i := range w.deals {
 		if d := &w.deals[i]; d.buyer == buyer {
@@ -125,11 +125,14 @@ func (d *deal) own() day {
 
 func (w *world) moveEnd(d *deal, months int) {
 	end := max((d.end+1).month().plus(months), w.today.nextMonth(), d.start.nextMonth()) - 1
+	if d.renews { // chains have the renewals that move the first day of a month
+		end += d.shift()
+	}
 	if w.try(w.vendor, "PATCH /licenses/"+d.license, object{"contract": object{"end_date": end}}, nil) {
 		if end > d.end {
 			d.add("end", w.today, d.end+1, 0)
 		}
-		d.end = end
+		d.end, d.renews = end, d.renews && (end >= d.end || w.old)
 	}
 }
 
@@ -210,7 +213,7 @@ func (w *world) leave(buyer int, deletes bool) {
 		w.must(w.owner(c), "POST /deletion", object{"tenant_id": c.id}, &deletion)
 		c.deleted = deletion.At + 1
 	} else {
-		w.must(w.owner(c), "POST /vendors/tool-de/block", object{"end_licenses": true}, nil)
+		w.must(w.admin(c), "POST /vendors/tool-de/block", object{"end_licenses": true}, nil)
 	}
 	for i := range w.deals {
 		if d := &w.deals[i]; d.buyer == buyer && !d.over {
@@ -219,12 +222,12 @@ func (w *world) leave(buyer int, deletes bool) {
 				switch {
 				case it.needed || it.last < w.today:
 				case it.kind == "license" && !it.seen && !deletes:
-					d.keepBilled(d.own())
+					d.keepBilled(d.own(), horizon)
 				default: // what remains of the other terms is left to TestDeal
 					d.lower(it.first, horizon-1, 0, math.Inf(1))
 				}
 			}
-			d.renews, d.over = d.renews && deletes, true
+			d.renews, d.over = d.renews && deletes && w.old, true
 		}
 	}
 }
@@ -277,6 +280,7 @@ func (w *world) connect() {
 }
 
 func (w *world) runMonth(month day) {
+	w.named[month.month()] = true
 	w.must(w.vendor, "POST /billing/invoices/run?period="+month.period(), nil, nil)
 }
 

@@ -29,6 +29,7 @@ type world struct {
 
 	documents []document          // those that the node has, and the lost ones that count
 	issued    map[string]document // all that there ever were, by number
+	named     map[day]bool        // the months whose invoices the vendor has asked for
 	given     map[string]string   // what each number and id stands for
 	changed   bool                // more than time has happened since the backup
 	forgot    bool                // a restore has lost such changes
@@ -42,18 +43,26 @@ type world struct {
 // state is what a restore takes back.
 type state struct {
 	deals     []deal
-	customers [3]customer
+	chains    []chain
+	customers [4]customer
+	old       bool // the cluster is in format 5, and behaves as release 1.1.0
 	seller    party
 	rates     [horizon]float64
 	draftDays int
 	inAdvance bool
 	hooked    bool
 	lost      []document // by restores, if they count
-	withdrawn []string   // credit notes that the vendor has voided
+	decided   []decision
+	trusted   bool     // by the operator, so no customer has to accept the vendor
+	withdrawn []string // credit notes that the vendor has voided
 }
 
 func (s state) clone() *state {
 	s.deals, s.withdrawn = slices.Clone(s.deals), slices.Clone(s.withdrawn)
+	s.chains = slices.Clone(s.chains)
+	for i := range s.chains {
+		s.chains[i].sales = slices.Clone(s.chains[i].sales)
+	}
 	for i := range s.deals {
 		s.deals[i].items = slices.Clone(s.deals[i].items)
 	}
@@ -61,12 +70,16 @@ func (s state) clone() *state {
 }
 
 func (w *world) begin() {
-	w.setDay(firstDay)
+	if w.setDay(firstDay); w.old {
+		w.foundInFormat5()
+	}
 	w.start()
 	w.vendor.host = "vendors.localhost"
 	w.register(w.vendor, "vendor", "tool-de", object{"name": "Tool", "country": "DE"}, object{})
 	w.vendor.token = w.welcome(w.vendor.host, "tool-de", object{"vendor_id": "tool-de"})
-	w.customers = [3]customer{{id: "acme", country: "DE"}, {id: "brie", country: "FR", vatID: "FR12345678901"}, {id: "cola", country: "US"}}
+	w.customers = [4]customer{
+		{id: "acme", country: "DE"}, {id: "brie", country: "FR", vatID: "FR12345678901"}, {id: "cola", country: "US"}, {id: "dyne", country: "DE"},
+	}
 	w.seller = address("tool", "First Street", "DE", "DE123456789")
 	w.setRate(19, 0)
 }
@@ -76,7 +89,7 @@ func (w *world) setDay(d day) {
 	w.setClock(d.time().Add(10 * time.Hour))
 }
 
-// pass lets time pass. The node sees the first day of each month, and the days of deletions.
+// pass lets time pass. The node sees the first day of each month, the days of deletions, and those after the terms of chains.
 func (w *world) pass(until day) {
 	for w.today < until {
 		next := min(until, w.today.nextMonth())
@@ -85,6 +98,14 @@ func (w *world) pass(until day) {
 				next = min(next, c.deleted)
 			}
 		}
+		for i := range w.chains {
+			for s := range w.chains[i].live() {
+				if s.end >= w.today {
+					next = min(next, s.end+1)
+				}
+			}
+		}
+		w.hearRenewals(next)
 		w.jump(next)
 	}
 }
@@ -96,14 +117,17 @@ func (w *world) jump(to day) {
 		d := &w.deals[i]
 		if c := &w.customers[d.buyer]; c.deleted != 0 && c.deleted <= to {
 			w.await("a deleted tenant's license ends", func() bool { return w.license(d).Status != "provisioned" })
-			if d.renews { // until now the deletion could be canceled, so the contract went on
+			if d.renews { // in format 5, the contract went on while the deletion could be canceled
 				d.end, d.renews = max(d.end, to), false
 			}
 		}
 		if !d.over && d.end < to {
 			var l license
 			w.await("a contract ends or renews", func() bool { l = w.license(d); return l.Contract.End >= to || l.Status == "expired" })
-			d.renew(to)
+			if d.renew(to); d.renews && !w.old {
+				d.renewed = (d.end + 1).plus(-d.months)
+				d.add("renewal", to, d.renewed, 0) // the node may not have seen the day to announce it
+			}
 			if d.over = d.end < to; l.Contract.End != d.end {
 				w.broken("M3, a contract renews for another term than was agreed", "%s until %s, not %s", d.product, l.Contract.End, d.end)
 				d.end = l.Contract.End
@@ -113,6 +137,9 @@ func (w *world) jump(to day) {
 			w.awaitTerms(&w.customers[d.buyer], d.license, d.written)
 			d.waits = 0
 		}
+	}
+	for i := range w.chains {
+		w.endTerms(&w.chains[i])
 	}
 	w.look()
 	for _, c := range w.customers {
@@ -124,6 +151,7 @@ func (w *world) jump(to day) {
 
 // look judges what has been issued by request, and then what the node issues by itself. It would do so within seconds.
 func (w *world) look() {
+	next := w.nextNumber()
 	w.judgeDocuments(false)
 	var err error
 	w.await("no tenant is being removed", func() bool {
@@ -133,15 +161,26 @@ func (w *world) look() {
 	if err != nil {
 		w.broken("C3, the automatic run fails", "%v", err)
 	}
-	w.judgeDocuments(true)
+	if w.nextNumber() != next {
+		w.judgeDocuments(true)
+	}
+}
+
+func (w *world) nextNumber() string {
+	var settings struct {
+		Next string `json:"next_number"`
+	}
+	w.must(w.vendor, "GET /billing/settings", nil, &settings)
+	return settings.Next
 }
 
 type license struct {
 	ID       string `json:"license_id"`
 	Status   string
 	Contract struct {
-		End    day  `json:"end_date"`
-		Renews bool `json:"auto_renew"`
+		End     day  `json:"end_date"`
+		Renews  bool `json:"auto_renew"`
+		Renewal *renewal
 	}
 	Opportunity string `json:"crm_opportunity_id"`
 	Annulled    bool
@@ -211,6 +250,23 @@ func (w *world) signUp(c *customer) {
 	c.key = w.welcome(c.id+".localhost", c.id, object{})
 }
 
+// signUpWithAdmin gives the customer a service account too, which saves a login on each day.
+func (w *world) signUpWithAdmin(c *customer) {
+	var account struct{ Token string }
+	w.signUp(c)
+	w.must(w.owner(c), "POST /service-accounts", object{"name": "books", "role": "admin", "expires_in_days": 3650}, &account)
+	if c.token = account.Token; w.trusted {
+		c.accepted = 1
+	}
+}
+
+func (w *world) admin(c *customer) caller {
+	if c.token == "" {
+		return w.owner(c)
+	}
+	return caller{c.id + ".localhost", c.token}
+}
+
 // hashing keeps histories from using up each other's time: the nodes of a process share one queue for passwords.
 var hashing sync.Mutex
 
@@ -233,6 +289,9 @@ func (w *world) logIn(host, id string, account object) caller {
 func (w *world) owner(c *customer) caller { return w.logIn(c.id+".localhost", c.id, object{}) }
 
 func (w *world) backUp() {
+	if w.old { // a restore would be a switch, at a moment that no outsider sees
+		return
+	}
 	w.cluster("backup", "--to", w.path("backups"), "--admin", w.node.Config().AdminURL, "--admin-token-file", w.dataDir()+"/admin.token")
 	w.backup, w.changed = w.clone(), false
 }
@@ -256,6 +315,9 @@ func (w *world) restore(pause day) {
 		for i := range w.deals {
 			w.deals[i].unsure = true
 		}
+		for i := range w.chains {
+			w.chains[i].unsure = true
+		}
 	default:
 		w.lost = slices.Concat(w.lost, slices.DeleteFunc(before, func(v document) bool { return w.document(v.Number) != nil }))
 	}
@@ -275,6 +337,7 @@ func (w *world) invoicedThrough() day {
 
 // closeBooks lets all contracts run out, and issues whatever is left.
 func (w *world) closeBooks() {
+	w.switchFormat()
 	w.audit()
 	for i := range w.customers {
 		c := &w.customers[i]
@@ -291,15 +354,29 @@ func (w *world) closeBooks() {
 		}
 		d.renews, last = false, max(last, d.end)
 	}
+	for i := range w.chains {
+		for s := range w.chains[i].live() {
+			w.setFlag(s, false)
+		}
+		for _, s := range w.chains[i].sales {
+			last = max(last, min(s.end, s.owedUntil))
+		}
+	}
 	w.connect()
 	w.jump(last.nextMonth() + day(w.draftDays))
+	w.decideHeld(false, true)
+	w.look()
 	byItself := len(w.documents) // all, unless a void or a restore needs the vendor
-	for month := firstDay.month().plus(-1); month < w.today.month(); month = month.nextMonth() {
-		w.runMonth(month)
+	for month := day(0); month < w.today.month(); month = month.nextMonth() {
+		if month >= firstDay.month().plus(-1) || w.named[month] {
+			w.runMonth(month)
+		}
 	}
 	if w.look(); len(w.documents) > byItself && w.starts == 0 && !slices.ContainsFunc(w.documents, func(v document) bool { return !v.valid() }) {
 		w.broken("M4, the automatic run leaves something out", "%s", w.documents[byItself])
 	}
+	w.decideHeld(false, true)
+	w.look()
 	w.audit()
 	w.judgeEnd()
 }
