@@ -34,7 +34,7 @@ const (
 	//	4 (0.4): contracts are decided before the log, leases can be regained, a person has dated names
 	//	5 (1.0): an amendment is one item, renewals are announced, holders don't pass the queue
 	//	6 (1.2): a replacement continues the use of its lease; a renewal follows from the facts, and begins a billing cycle;
-	//	         a fee's share names its term
+	//	         a fee's share names its term; a dismissed credit can be undone; an add-on without committed seats adds no named users
 	LatestFormat Format = 6
 )
 

@@ -648,7 +648,7 @@ type LicenseChangeContract struct {
 	BillingCycle OptionalBillingCycle `json:"billing_cycle,omitzero"`
 	CycleStart   CycleStart           `json:"cycle_start,omitzero"`
 	EndDate      *string              `json:"end_date,omitzero"`
-	Renewal      LicenseRenewal       `json:"renewal,omitzero"`
+	Renewal      map[string]any       `json:"renewal,omitzero"`
 	StartDate    *string              `json:"start_date,omitzero"`
 }
 
@@ -860,7 +860,7 @@ type NewLicenseContract struct {
 	BillingCycle OptionalBillingCycle `json:"billing_cycle,omitzero"`
 	CycleStart   CycleStart           `json:"cycle_start,omitzero"`
 	EndDate      *string              `json:"end_date"`
-	Renewal      LicenseRenewal       `json:"renewal,omitzero"`
+	Renewal      map[string]any       `json:"renewal,omitzero"`
 	StartDate    string               `json:"start_date"`
 }
 

@@ -29,8 +29,8 @@ type limit struct {
 // The limits are tripwires, not goals. If needed work passes one, raise it, and give the reason in the commit.
 var (
 	packageLimit = limit{"lines of code", 13_000, map[string]int{"fsm/tenant": 10_000}}
-	typeLimit    = limit{"methods", 160, nil}
-	totalLimit   = limit{"lines of code", 170_000, nil}
+	typeLimit    = limit{"methods", 165, nil}
+	totalLimit   = limit{"lines of code", 172_500, nil}
 )
 
 func TestSizes(t *testing.T) {

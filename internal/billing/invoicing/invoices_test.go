@@ -267,6 +267,7 @@ func TestHeatmapAddsLicenses(t *testing.T) {
 func TestRunAtMidnight(t *testing.T) {
 	t.Parallel()
 	y := newYear(t)
+	y.settings(t, "vector-de", "INV-", license.InvoiceSettings{InAdvance: true})
 	ends := func(month time.Month, fee int64) func(*directory.GenerateLicense) {
 		return func(g *directory.GenerateLicense) {
 			g.Terms.EndMillis, g.Terms.Cycle, g.Terms.CommitFeeMinor = ofYear(month).First().UnixMillis(), core.BillingYearly, fee
@@ -295,7 +296,7 @@ func TestRunAtMidnight(t *testing.T) {
 		}
 		return err == nil
 	}, 10*time.Second, time.Millisecond)
-	y.billed(t, 0)
+	y.billed(t, 11+2*2+12) // cad with its renewal
 }
 
 // beside runs something just before the first invoice is put into an account.

@@ -208,7 +208,7 @@ func TestAcceptedVendorsLicensesFollow(t *testing.T) {
 		return page
 	})
 	shardtest.DirectoryQuery(s, directory.QueryLicenses, func(q *directory.ListLicenses) directory.LicensePage {
-		if q.OpenMillis != 0 { // nothing can be refused
+		if q.OpenMillis != 0 || q.RefusedMillis != 0 { // nothing can be refused
 			return directory.LicensePage{}
 		}
 		require.Equal(t, &directory.ListLicenses{VendorID: "vector", TenantID: "mercedes", Limit: 100}, q)
