@@ -66,18 +66,23 @@ func (l *License) CycleEnd(at int64) int64 {
 	return end
 }
 
-// BeginCycle counts billing cycles anew from a midnight. It forgets the last such day if a cycle began on it anyway.
+// BeginCycle counts billing cycles anew from a midnight. It forgets those days of more than a year ago on which one began
+// anyway: only held drafts and restores ask when a license has renewed.
 func (l *License) BeginCycle(at int64) {
 	running, next := l.cycleAt(at)
 	if at <= running.FromMillis {
 		return
 	}
-	fresh, from := Cycle{at, running.MonthDay}, next
+	fresh := Cycle{at, running.MonthDay}
 	if l.Terms.CycleFromDay && !running.begins(1, at) {
 		fresh.MonthDay = monthDay(at)
 	}
-	if before, _ := l.cycleAt(running.FromMillis - 1); next > 0 && before.begins(l.Terms.Cycle.Months(), running.FromMillis) {
-		from--
+	var kept []Cycle
+	before, yearAgo := firstCycle(&l.Terms), addMonths(at, -12)
+	for _, c := range l.Deal.Cycles[:next] {
+		if c.FromMillis >= yearAgo || !before.begins(l.Terms.Cycle.Months(), c.FromMillis) {
+			kept, before = append(kept, c), c
+		}
 	}
-	l.Deal.Cycles = slices.Concat(l.Deal.Cycles[:from], []Cycle{fresh}, l.Deal.Cycles[next:])
+	l.Deal.Cycles = slices.Concat(kept, []Cycle{fresh}, l.Deal.Cycles[next:])
 }

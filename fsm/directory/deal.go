@@ -102,7 +102,7 @@ func (s *state) renewDeal(l *License) {
 	switch {
 	case d.Unagreed:
 		d.BoundMillis = max(d.BoundMillis, end)
-	case d.BoundMillis <= end: // else the end was brought forward
+	case d.BoundMillis <= end, s.hasOutlooks(): // before that, an early renewal could come without time to refuse it
 		d.BoundMillis = 0
 	}
 	if d.BoundMillis == 0 && d.RaisedMillis <= end-raiseNoticeMillis {

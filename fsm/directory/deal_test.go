@@ -263,7 +263,7 @@ func TestTenantOwesTheTermThatItAgreedTo(t *testing.T) {
 		"extended just before":  {func(y *story) { y.end("2030-12-31"); y.leave() }, "2026-01-01"},
 		"within the extension":  {func(y *story) { y.end("2030-12-31"); y.on("2026-02-10"); y.leave() }, "2026-03-01"},
 		"shortened":             {func(y *story) { y.end("2025-08-31"); y.leave() }, "2025-09-01"},
-		"made to renew early":   {func(y *story) { y.end("2025-06-15"); y.on("2025-06-16"); y.leave() }, "2026-01-01"},
+		"made to renew early":   {func(y *story) { y.end("2025-06-15"); y.on("2025-06-16"); y.leave() }, "2026-06-16"},
 		"made to renew":         {func(y *story) { y.l.Terms.AutoRenew = false; renew(y); y.on("2026-01-02"); y.leave() }, "2026-02-01"},
 		"deleted":               {func(y *story) { remove(y, "2025-06-20", "2025-07-20") }, "2026-01-01"},
 		"deleted in an outage":  {func(y *story) { y.end("2025-12-15"); remove(y, "2025-10-20", "2025-11-19", "2025-12-20") }, "2025-12-16"},

@@ -49,6 +49,7 @@ type Books struct {
 // Hold is what the run that has held a month's drafts has covered.
 type Hold struct {
 	KnownMillis int64 // the contracts whose KnownMillis is no later
+	Day         Day   // and their renewals up to this day
 	Past        bool  // a later month had been run, so it billed nothing in advance
 }
 
@@ -104,14 +105,23 @@ func (b *Books) feeMonths(c *ContractLine, period Month) []Month {
 		}
 		return append(Due(c, period, &then), dueInAdvance(c, period, &then)...)
 	}
-	known := func(held Month) bool { return c.KnownMillis <= b.Held[held].KnownMillis }
-	if b.OnlyHeld && !known(period) {
-		return nil
+	keptBy := func(held Month) []Month {
+		hold := b.Held[held]
+		if c.KnownMillis > hold.KnownMillis {
+			return nil
+		}
+		renewed := cmp.Or(c.RenewedAfter(hold.Day), lastDay)
+		return slices.DeleteFunc(due(held), func(m Month) bool { return max(c.Start, c.feeDays(m).Start) >= renewed })
 	}
-	months := due(period)
+	var months []Month
+	if b.OnlyHeld {
+		months = keptBy(period)
+	} else {
+		months = due(period)
+	}
 	for held := range b.Held {
-		if held < period && len(months) > 0 && known(held) {
-			kept := due(held)
+		if held < period && len(months) > 0 {
+			kept := keptBy(held)
 			months = slices.DeleteFunc(months, func(m Month) bool { return b.Fees[c.key()][m] == 0 && slices.Contains(kept, m) })
 		}
 	}

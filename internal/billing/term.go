@@ -107,6 +107,23 @@ func (c *ContractLine) renewed(by Day) *ContractLine {
 	return then.inTerms()
 }
 
+// RenewedAfter returns the first day after one on which the contract has renewed, or zero.
+func (c *ContractLine) RenewedAfter(d Day) Day {
+	cycles := c.Cycles
+	if c.allCycles != nil {
+		cycles = c.allCycles
+	}
+	for _, s := range upTo(cycles, c.RenewedOn)[len(upTo(cycles, min(d, c.RenewedOn))):] {
+		if firstFee := priceOn(c.Prices, s.From-1).CommitFeeMonthly == 0; !firstFee {
+			return s.From
+		}
+	}
+	if c.RenewedOn > d {
+		return c.RenewedOn
+	}
+	return 0
+}
+
 // firstOfMonths returns the day of the month on which a term's months begin with CycleFromDay.
 func (c *ContractLine) firstOfMonths() Day {
 	m := c.Start.Month()

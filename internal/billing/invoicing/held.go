@@ -27,7 +27,8 @@ func (p *plan) mark(mark string) {
 
 // holdOf returns what the run that has held a month's drafts has covered.
 func holdOf(m *license.LedgerMonth, settings *license.InvoiceSettings) billing.Hold {
-	h := billing.Hold{KnownMillis: issueDay(billing.Month(m.Month), settings).UnixMillis() - 1, Past: slices.Contains(m.Gaps, markPast)}
+	day := issueDay(billing.Month(m.Month), settings)
+	h := billing.Hold{KnownMillis: day.UnixMillis() - 1, Day: day, Past: slices.Contains(m.Gaps, markPast)}
 	for _, gap := range m.Gaps {
 		if text, is := strings.CutPrefix(gap, markKnown); is {
 			if millis, err := strconv.ParseInt(text, 10, 64); err == nil {

@@ -85,8 +85,8 @@ func planMonth(ctx context.Context, s *shard.Shard, vendor core.VendorID, month 
 	for i := range found.Contracts {
 		c := &found.Contracts[i]
 		p.byLicense[c.License] = c
-		if p.Paused && month > p.Through && c.RenewedOn > issueDay(month, &p.Settings) { // the lost cluster ran the month before that
-			c.End = min(c.End, c.RenewedOn-1)
+		if renewed := c.RenewedAfter(issueDay(month, &p.Settings)); p.Paused && month > p.Through && renewed != 0 { // the lost cluster ran the month before that
+			c.End = min(c.End, renewed-1)
 		}
 	}
 	for _, bill := range billsOf(&found) {
