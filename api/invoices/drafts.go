@@ -119,7 +119,8 @@ func forAll(decide func(context.Context, *shard.Shard, core.VendorID, invoicing.
 func (c *Request) showDecided(done invoicing.Decided, err error) (any, error) {
 	c.Written = done.Written
 	return struct {
-		Periods []string `json:"periods"`
-		Left    int      `json:"months_left"`
-	}{allItems(done.Periods, func(m *billing.Month) string { return m.String() }).Items, done.Left}, err
+		Periods    []string `json:"periods"`
+		Left       int      `json:"months_left"`
+		Incomplete int64    `json:"incomplete,omitempty"`
+	}{allItems(done.Periods, func(m *billing.Month) string { return m.String() }).Items, done.Left, done.Incomplete}, err
 }

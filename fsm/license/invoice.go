@@ -178,11 +178,8 @@ func HeldID(id string, n int) string { return id + "-h" + strconv.Itoa(n) }
 // IsHeldID reports whether HeldID has made an id.
 func IsHeldID(id string) bool { return strings.Contains(id, "-h") }
 
-// WasHeld reports whether a document has waited for the vendor's word.
-func (v *Invoice) WasHeld() bool { return IsHeldID(v.ID) }
-
-// Dismissed reports whether that word was not to issue it. Voiding it leaves no mirror, and nothing of it in the books.
-func (v *Invoice) Dismissed() bool { return v.Later.Lost && v.WasHeld() }
+// Dismissed reports whether the vendor's word was not to issue it. Voiding it leaves no mirror, and nothing of it in the books.
+func (v *Invoice) Dismissed() bool { return v.Later.Lost && IsHeldID(v.ID) }
 
 // InvoiceEndpoint is the endpoint that a vendor's invoices are sent to. It works like a
 // webhook endpoint, but uses the URL and bearer token from the vendor's settings.
@@ -214,6 +211,7 @@ type Share struct {
 	Last      uint32 // inclusive
 	// Prepaid marks one month's fee with its amount; before format 3, only fees in advance had one. Such a month
 	// can be billed again, by the difference: Minor is added to Before, which is what the sender found billed.
+	// From format 6 on, Minor without Prepaid is a part of overage, or what was billed elsewhere of each month's fee. Both can be added to.
 	Prepaid bool  `since:"2"`
 	Minor   int64 `since:"2"`
 	Before  int64 `since:"2"`
@@ -260,7 +258,7 @@ type Span struct {
 	Invoice string // that billed it; empty: its total was 0, so it was not stored
 	Void    bool   // Invoice was voided, so this is to be billed again, along with its month
 	Prepaid bool   `since:"2"`
-	Minor   int64  `since:"2"` // if Prepaid
+	Minor   int64  `since:"2"`
 	Of      uint32 `since:"3"`
 }
 

@@ -37,7 +37,7 @@ type Books struct {
 
 	Fees map[Term]map[Month]Mark
 	// Amounts has the fees whose amount is known. In Fees they are MarkBilled. The others were billed in arrears
-	// before format 3, or dismissed, and are never corrected.
+	// before format 3, and are never corrected.
 	Amounts map[Term]map[Month]Amount
 	// Terms has the From of each later term in Amounts.
 	Terms map[core.LicenseID][]Day
@@ -55,7 +55,8 @@ type Hold struct {
 
 // Amount is what has been billed of a term's fee for a month.
 type Amount struct {
-	Minor int64 // by documents that are not void
+	Minor     int64 // by documents that are not void, and elsewhere
+	Elsewhere int64 // what the vendor has dismissed, which is never refunded
 	// Mark is zero unless a document for the month is void. Then the month is left alone (MarkBilled)
 	// until that document is replaced (MarkAgain).
 	Mark Mark
@@ -76,6 +77,7 @@ type Source struct {
 	Invoice InvoiceID // the valid one, which later ones correct; empty if it was not stored
 	Void    InvoiceID // the void one, if it is to be replaced
 	Voided  bool      // of overage: no valid one has taken the void one's place
+	Parts   int64     // of overage that is billed in parts: their sum. It has a Mark only while one is void.
 	// Of a fee: the latest valid invoice that has added to it, and what that still bills. A credit up to that corrects it.
 	AddedBy InvoiceID
 	Added   int64
@@ -83,7 +85,7 @@ type Source struct {
 
 // overage returns how far the overage is billed that was booked in a month for the charges of another, or of the same.
 func (b *Books) overage(id core.LicenseID, month, of Month) Source {
-	if part := b.Sources[Supply{id, 0, month, true, of}]; part.Mark != 0 {
+	if part := b.Sources[Supply{id, 0, month, true, of}]; part.Mark != 0 || part.Parts != 0 {
 		return part
 	}
 	whole := b.Sources[Supply{id, 0, month, true, 0}]
@@ -141,7 +143,7 @@ func (ds *drafts) addDifferences(period Month, c *ContractLine, books *Books) er
 		if err != nil {
 			return err
 		}
-		switch {
+		switch owed = max(owed, billed.Elsewhere); {
 		case billed.Minor == 0 && owed != 0:
 			err = ds.addFees(period, c, m, books)
 		case billed.Minor != owed || billed.Mark == MarkAgain: // a line of 0 settles what is void
@@ -173,9 +175,12 @@ type Unbilled struct {
 // NotInvoiced returns the licenses whose month is not billed as it was earned, in the order of the contracts. The books
 // must be that month's, with all that is void marked MarkAgain. Errors: ErrContract, ErrOverflow.
 func (b *Books) NotInvoiced(month Month, contracts []ContractLine, sums []OverageSum) (all []Unbilled, err error) {
-	overage := make(map[core.LicenseID]int64)
+	overage, seen := make(map[core.LicenseID]int64), make(map[Supply]bool)
 	for _, s := range sums {
-		if b.overage(s.License, month, cmp.Or(s.Of, month)).Mark != MarkBilled {
+		if source := b.overage(s.License, month, cmp.Or(s.Of, month)); source.Mark != MarkBilled {
+			if supply := (Supply{License: s.License, Of: s.Of}); !seen[supply] {
+				seen[supply], s.Minor = true, s.Minor-source.Parts
+			}
 			if overage[s.License], err = add(overage[s.License], s.Minor); err != nil {
 				return nil, err
 			}
@@ -200,15 +205,20 @@ func (b *Books) NotInvoiced(month Month, contracts []ContractLine, sums []Overag
 	return all, nil
 }
 
-// unbilledFee returns a license's fee of a month less what is billed of it. A term whose amount is not known is billed as it was earned.
+// unbilledFee returns a license's fee of a month less what is billed of it. A term whose amount is not known is billed as it was earned,
+// and what was billed elsewhere counts up to that.
 func (b *Books) unbilledFee(c *ContractLine, month Month) (int64, error) {
 	rest := c.invoiced()
 	rest.Renews = c.Renews // as in costs
 	fee, err := commitFeeTotal(rest, month.Days())
 	for _, from := range append([]Day{0}, b.Terms[c.License]...) {
 		billed, known := b.Amounts[Term{c.License, from}][month]
-		if !known && b.Fees[Term{c.License, from}][month] == MarkBilled && err == nil {
-			billed.Minor, err = addTermFees(0, rest.term(from), month.Days())
+		if (billed.Elsewhere > 0 || !known && b.Fees[Term{c.License, from}][month] == MarkBilled) && err == nil {
+			var earned int64
+			if earned, err = addTermFees(0, rest.term(from), month.Days()); known {
+				earned = billed.Minor - max(0, billed.Elsewhere-earned)
+			}
+			billed.Minor = earned
 		}
 		fee -= billed.Minor // neither is negative
 	}

@@ -4,6 +4,7 @@ package billing
 type ClosedFee struct {
 	Term           Day
 	Month, Closing Month
+	Minor          int64
 }
 
 // ClosedBefore returns the fees of the cycles that have closed before a month, in order. Errors: ErrContract, ErrOverflow.
@@ -19,7 +20,7 @@ func (c *ContractLine) ClosedBefore(month Month) (all []ClosedFee, err error) {
 				return nil, err
 			}
 			if fee != 0 {
-				all = append(all, ClosedFee{t.from, m, t.closing(m)})
+				all = append(all, ClosedFee{t.from, m, t.closing(m), fee})
 			}
 		}
 	}

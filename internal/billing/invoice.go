@@ -46,7 +46,8 @@ type LineItem struct {
 	PerUnit     bool   // whether UnitPrice is shown
 	Fee         Month  // the month of a commit fee; zero: overage of the invoice's month
 	Term        Day    // of a commit fee: the From of its Term
-	Before      int64  // of a commit fee: what its term's month has been billed with so far
+	Before      int64  // of a commit fee: what its term's month has been billed with so far; likewise if InParts
+	InParts     bool   // of an adjustment: other documents have the rest of it
 	OtherDays   int64  // the part of Before that is not for Days
 	Of          Month  // of overage: the month of the charges, which for adjustments may be an earlier one
 	// Corrects is the valid invoice that has billed what the line changes, and Replaces the void one that had the line.
@@ -252,6 +253,7 @@ func (ds *drafts) addOverage(c *ContractLine, s OverageSum, books *Books) {
 	if s.Adjustment { // all adjustments of a license's month share a line, whatever their price
 		d.rank, d.from, d.item.Kind = rankAdjustment, int64(of), LineAdjustment
 		d.item.Quantity, d.item.UnitPrice, d.item.PerUnit = 1, 0, false
+		d.item.InParts, d.item.Before, d.item.OtherDays = source.Parts != 0, source.Parts, source.Parts
 	}
 	if of != s.Month {
 		charged := books.charged(s.License, of)
@@ -336,6 +338,11 @@ func (ds drafts) invoice(period Month) (Invoice, error) {
 			}
 			if d.item.PerUnit {
 				d.item.Quantity = d.uses
+			}
+		}
+		if d.item.InParts {
+			if d.item.Amount -= d.item.Before; d.item.Amount == 0 {
+				continue
 			}
 		}
 		d.describe()

@@ -81,15 +81,15 @@ func TestPrepaidMonthIsSettled(t *testing.T) {
 		rerun bool // February has been run
 		want  []LineItem
 	}{
-		"as it costs":            {Amount{5000_00, 0}, 5000_00, false, nil},
-		"free, as it was":        {Amount{0, 0}, 0, false, nil},
-		"dearer":                 {Amount{5000_00, 0}, 6000_00, false, line("adjustment", 1000_00, 5000_00)},
-		"free by now":            {Amount{5000_00, 0}, 0, false, line("adjustment", -5000_00, 5000_00)},
-		"credited before":        {Amount{0, 0}, 5000_00, false, line("(5 licenses)", 5000_00, 0)},
-		"left to the latest run": {Amount{5000_00, 0}, 6000_00, true, nil},
-		"void":                   {Amount{0, MarkBilled}, 5000_00, false, nil},
-		"void and replaced":      {Amount{0, MarkAgain}, 5000_00, true, line("(5 licenses)", 5000_00, 0)},
-		"replaced by nothing":    {Amount{0, MarkAgain}, 0, true, line("adjustment", 0, 0)},
+		"as it costs":            {Amount{Minor: 5000_00}, 5000_00, false, nil},
+		"free, as it was":        {Amount{Minor: 0}, 0, false, nil},
+		"dearer":                 {Amount{Minor: 5000_00}, 6000_00, false, line("adjustment", 1000_00, 5000_00)},
+		"free by now":            {Amount{Minor: 5000_00}, 0, false, line("adjustment", -5000_00, 5000_00)},
+		"credited before":        {Amount{Minor: 0}, 5000_00, false, line("(5 licenses)", 5000_00, 0)},
+		"left to the latest run": {Amount{Minor: 5000_00}, 6000_00, true, nil},
+		"void":                   {Amount{Minor: 0, Mark: MarkBilled}, 5000_00, false, nil},
+		"void and replaced":      {Amount{Minor: 0, Mark: MarkAgain}, 5000_00, true, line("(5 licenses)", 5000_00, 0)},
+		"replaced by nothing":    {Amount{Minor: 0, Mark: MarkAgain}, 0, true, line("adjustment", 0, 0)},
 	} {
 		contract := mercedes(t)
 		contract.Prices[0].CommitFeeMonthly = c.fee

@@ -27,8 +27,6 @@ type reader struct {
 	*shard.Reader
 	ends  int64         // Unix ms when the first active contract ends; 0: none
 	month billing.Month // the running one
-
-	dismissed bool // lists have dismissed credits too
 }
 
 func newReader(s *shard.Shard, opt shard.ReadOptions) *reader {

@@ -21,6 +21,8 @@ func sharesOf(v *billing.Invoice) (shares []license.Share) {
 		share := license.Share{LicenseID: line.License, Overage: line.Fee == 0, First: month, Last: month, Of: uint32(line.Of)}
 		if line.Fee != 0 {
 			share.Prepaid, share.Minor, share.Before, share.Of = true, line.Amount, line.Before, uint32(line.Term)
+		} else if line.InParts {
+			share.Minor, share.Before = line.Amount, line.Before
 		}
 		at := slices.IndexFunc(shares, func(s license.Share) bool {
 			return s.LicenseID == share.LicenseID && s.Overage == share.Overage && s.First == month && s.Of == share.Of
@@ -133,7 +135,7 @@ func (b *books) markMonth(id core.LicenseID, m billing.Month, span *license.Span
 		source.Mark, source.Void = billing.MarkAgain, billing.InvoiceID(span.Invoice)
 	}
 	switch {
-	case span.Prepaid:
+	case span.Prepaid || !span.Overage && span.Minor != 0:
 		billed, known := b.Amounts[term][m], b.Sources[supply]
 		if span.Void && billed.Mark == 0 { // the first void one decides: later ones have only corrected it
 			billed.Mark, known.Void = source.Mark, source.Void
@@ -143,20 +145,25 @@ func (b *books) markMonth(id core.LicenseID, m billing.Month, span *license.Span
 				b.fees[supply] = append(b.fees[supply], source.Invoice)
 			}
 			switch {
-			case billed.Minor <= 0:
+			case !span.Prepaid:
+				billed.Elsewhere = span.Minor
+			case billed.Minor <= billed.Elsewhere:
 				known.Invoice, known.Added = source.Invoice, 0
 			case span.Minor > 0:
 				known.AddedBy, known.Added = source.Invoice, span.Minor
 			default:
 				known.Added = max(0, known.Added+span.Minor)
 			}
-			if billed.Minor += span.Minor; billed.Minor <= 0 {
+			if billed.Minor += span.Minor; billed.Minor <= billed.Elsewhere {
 				known.Invoice = ""
 			}
 		}
 		b.Amounts[term][m], b.Fees[term][m], source = billed, billing.MarkBilled, known
 	case span.Overage && m != b.month && !b.adjusted[m] && !billing.IsShare(id):
 		return
+	case span.Overage && span.Minor != 0 && !span.Void:
+		source = b.Sources[supply]
+		source.Parts += span.Minor
 	case span.Overage:
 		if m == b.month && span.Of == 0 {
 			b.Overage[id] = source.Mark

@@ -54,7 +54,7 @@ func (r *reader) earlierItems(ctx context.Context, vendor core.VendorID, v *Stan
 		fees, _ := c.ClosedBefore(v.From) // every run reports a contract that can't be computed
 		for _, fee := range fees {
 			if v.undecided(c, fee.Closing) {
-				share := license.Share{LicenseID: c.License, First: uint32(fee.Month), Last: uint32(fee.Month), Of: uint32(fee.Term)}
+				share := license.Share{LicenseID: c.License, First: uint32(fee.Month), Last: uint32(fee.Month), Of: uint32(fee.Term), Minor: fee.Minor}
 				sold[c.License] = append(sold[c.License], earlierItem{share, fee.Closing})
 			}
 		}
@@ -125,24 +125,29 @@ func (v *Standing) EarlierMonths(ctx context.Context, s *shard.Shard, vendor cor
 	return periodsOf(items), err
 }
 
+// follows reports whether a share is the same fee as another, in the month after it.
+func follows(a, b *license.Share) bool {
+	return a.LicenseID == b.LicenseID && a.Overage == b.Overage && a.Of == b.Of && a.Minor == b.Minor && a.Last+1 == b.First
+}
+
 // maxDismissed is how many shares one command dismisses.
 const maxDismissed = 500
 
-// dismissShares records shares as billed elsewhere. They get no amount, so no later run bills or credits a difference.
-// The audit log has the id, which must be one of a month that no share is later than.
+// dismissShares records shares as billed elsewhere. Later runs bill what a fee has risen by, and refund none of it.
+// That uses up the id, which the audit log has. It must be one of a month that no share is later than.
 func (v *seller) dismissShares(ctx context.Context, id string, shares []license.Share, by license.By) (w shard.Written, err error) {
 	var joined []license.Share
 	for _, s := range shares {
-		if n := len(joined) - 1; n >= 0 && joined[n].LicenseID == s.LicenseID && !joined[n].Overage && !s.Overage && joined[n].Of == s.Of && joined[n].Last+1 == s.First {
+		if n := len(joined) - 1; n >= 0 && !s.Overage && follows(&joined[n], &s) {
 			joined[n].Last = s.Last
 		} else {
-			joined = append(joined, license.Share{LicenseID: s.LicenseID, Overage: s.Overage, First: s.First, Last: s.Last, Of: s.Of})
+			joined = append(joined, license.Share{LicenseID: s.LicenseID, Overage: s.Overage, First: s.First, Last: s.Last, Of: s.Of, Minor: s.Minor})
 		}
 	}
 	month, _ := monthOf(id)
-	for some := range slices.Chunk(joined, maxDismissed) {
+	for i, some := range slices.Collect(slices.Chunk(joined, maxDismissed)) {
 		nothing := license.Invoice{
-			ID: license.HeldID(id, 0), Revision: 1, Month: uint32(month), TenantID: v.vendor.Account(), Lines: []license.InvoiceLine{{LicenseID: some[0].LicenseID}},
+			ID: license.HeldID(id, i), Revision: 1, Month: uint32(month), TenantID: v.vendor.Account(), Lines: []license.InvoiceLine{{LicenseID: some[0].LicenseID}},
 		}
 		_, w, err = doAccount(ctx, v.s, v.vendor, license.OpIssueInvoice, &license.IssueInvoice{By: by, Invoice: nothing, Shares: some, Lost: true})
 		if shard.RefusedWith(err, core.AlreadyExists) {

@@ -100,11 +100,12 @@ func (p *plan) ownLines(ctx context.Context, due *document) (all []license.Corre
 		return terms.Corrections, false, nil
 	}
 	void := p.earlier[due.replaces]
-	for i, id := range append([]string{void.ID}, void.Later.CorrectedBy...) {
-		if err := p.recall(ctx, billing.InvoiceID(id)); err != nil {
-			return nil, false, err
-		}
-		v := p.earlier[billing.InvoiceID(id)]
+	corrections, err := p.corrections(ctx, void)
+	if err != nil {
+		return nil, false, err
+	}
+	family := append([]*license.Invoice{void}, corrections...)
+	for i, v := range family {
 		if i > 0 && (!v.Later.Along || slices.ContainsFunc(v.Lines, isAdjustment)) { // uses that were taken back get a document again
 			continue
 		}
@@ -116,6 +117,10 @@ func (p *plan) ownLines(ctx context.Context, due *document) (all []license.Corre
 				all = append(all, license.Correction{Description: l.Description, Amount: l.Amount})
 			}
 		}
+	}
+	if asksVendor(p.s) && len(all) > 0 { // a credit that would be held is not given a second time
+		open, err := p.openCredit(ctx, due.replaces)
+		return lessDismissed(all, min(open, p.fallInFees(family))), true, err
 	}
 	return all, true, nil
 }

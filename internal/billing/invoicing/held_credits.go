@@ -1,6 +1,7 @@
 package invoicing
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -19,7 +20,7 @@ import (
 // A month's gaps count its held credits with these marks, which a number follows.
 const (
 	markFeeCredits = "fee_credits:" // they move on with each run, so only the latest month's count
-	markUseCredits = "use_credits:" // of overage that was taken back, which stays in its month
+	markUseCredits = "use_credits:" // of overage that was taken back, and of replacements, which stay in their month
 )
 
 func isCreditMark(gap string) bool {
@@ -51,7 +52,7 @@ func (p *plan) creditMarks() (marks []string) {
 	}
 	counts := make(map[string]int)
 	for i := range p.due {
-		if d := &p.due[i]; d.against > 0 && d.hasFees() {
+		if d := &p.due[i]; d.against > 0 && d.movesOn() {
 			counts[markFeeCredits]++
 		} else if d.against > 0 {
 			counts[markUseCredits]++
@@ -63,8 +64,20 @@ func (p *plan) creditMarks() (marks []string) {
 	return marks
 }
 
-func (d *document) hasFees() bool {
-	return slices.ContainsFunc(d.Lines, func(l billing.LineItem) bool { return l.Fee != 0 })
+func isFee(l billing.LineItem) bool { return l.Fee != 0 }
+
+// movesOn reports whether the next month's run finds a held credit again.
+func (d *document) movesOn() bool { return d.replaces == "" && slices.ContainsFunc(d.Lines, isFee) }
+
+// byLicense has what is credited for each license. A negative amount is a charge.
+type byLicense map[core.LicenseID]int64
+
+// credited returns the sum of the credits. A charge for one license makes up for none of another.
+func (all byLicense) credited() (sum int64) {
+	for _, amount := range all {
+		sum += max(0, amount)
+	}
+	return sum
 }
 
 // holdCredits splits off the credits that are due as much as their invoices have been credited by hand.
@@ -72,23 +85,27 @@ func (p *plan) holdCredits(ctx context.Context) (err error) {
 	open := make(map[billing.InvoiceID]int64)
 	var held []document
 	for i := range p.due {
-		d := &p.due[i]
-		of := p.earlier[d.corrects]
-		if of == nil || d.Total >= 0 {
+		d, credits := &p.due[i], make(byLicense)
+		for j := 0; j < len(d.Lines) && d.corrects != ""; j++ {
+			credits[d.Lines[j].License] -= d.Lines[j].Amount
+		}
+		if credits.credited() == 0 {
 			continue
 		}
-		if _, known := open[d.corrects]; !known {
-			if open[d.corrects], err = p.openCredit(ctx, of); err != nil {
+		of := p.earlier[d.corrects]
+		original := cmp.Or(billing.InvoiceID(of.Details.Corrects.ID), d.corrects) // a supplement can't be credited by hand
+		if _, known := open[original]; !known {
+			if open[original], err = p.openCredit(ctx, original); err != nil {
 				return err
 			}
 		}
-		hold := min(open[d.corrects], -d.Total)
+		hold := min(open[original], credits.credited())
 		if -d.Total-hold >= left(of) { // the rest refunds all that is left, so there is nothing to decide
 			continue
 		}
-		open[d.corrects] -= hold
-		for _, fees := range []bool{true, false} {
-			part, err := d.splitOff(hold, fees)
+		open[original] -= hold
+		for _, fees := range []bool{false, true} { // overage first, so that what is held of it stays so when fees change
+			part, err := d.splitOff(hold, credits, fees)
 			if err != nil {
 				return err
 			}
@@ -101,19 +118,20 @@ func (p *plan) holdCredits(ctx context.Context) (err error) {
 	return nil
 }
 
-// splitOff moves up to an amount of a credit's fees, or of its overage, into a held one, from the last line. The books have
-// no amounts of overage, so such a line moves whole.
-func (d *document) splitOff(amount int64, fees bool) (held document, err error) {
+// splitOff moves up to an amount of a document's fees, or of its overage, into a held one, from the last line, and takes that
+// off credits. The books have no amounts of the platform's shares, so such a line moves whole.
+func (d *document) splitOff(amount int64, credits byLicense, fees bool) (held document, err error) {
 	var moved []billing.LineItem
 	held, rest := *d, slices.Clone(d.Lines)
-	for i := len(rest) - 1; i >= 0 && held.against < amount; i-- {
-		l := rest[i]
-		if l.Amount >= 0 || fees != (l.Fee != 0) {
+	for i, l := range slices.Backward(d.Lines) {
+		part := min(-l.Amount, amount-held.against, credits[l.License])
+		if part <= 0 || fees != isFee(l) {
 			continue
 		}
-		part := min(-l.Amount, amount-held.against)
-		if held.against += part; fees && part < -l.Amount {
+		credits[l.License] -= part
+		if held.against += part; part < -l.Amount && (fees || l.Kind == billing.LineAdjustment) {
 			l.Amount, rest[i].Amount = -part, l.Amount+part
+			l.InParts, rest[i].InParts = !fees, !fees
 		} else {
 			rest = slices.Delete(rest, i, i+1)
 		}
@@ -123,28 +141,64 @@ func (d *document) splitOff(amount int64, fees bool) (held document, err error) 
 	return held, errors.Join(held.SetLines(moved), d.SetLines(rest))
 }
 
+// corrections returns the documents that correct an invoice, and then those that correct these. It leaves out those that
+// were voided on their own.
+func (v *seller) corrections(ctx context.Context, of *license.Invoice) (all []*license.Invoice, err error) {
+	for ids := slices.Clone(of.Later.CorrectedBy); len(ids) > 0; ids = ids[1:] {
+		c, err := v.r.document(ctx, v.vendor, ids[0])
+		if err != nil {
+			return nil, err
+		}
+		if !c.Void || c.Later.Along {
+			all, ids = append(all, c), append(ids, c.Later.CorrectedBy...)
+		}
+	}
+	return all, nil
+}
+
 // openCredit returns how much of an invoice was credited by hand, and has not been set against a held credit.
-func (p *plan) openCredit(ctx context.Context, of *license.Invoice) (open int64, err error) {
-	if id := billing.InvoiceID(of.Details.Replaces); id != "" { // it has kept the credits of the void one
-		if err = p.recall(ctx, id); err == nil {
-			open, err = p.openCredit(ctx, p.earlier[id])
+func (p *plan) openCredit(ctx context.Context, id billing.InvoiceID) (open int64, err error) {
+	if err := p.recall(ctx, id); err != nil {
+		return 0, err
+	}
+	of := p.earlier[id]
+	if void := billing.InvoiceID(of.Details.Replaces); void != "" { // it has kept the credits of that one
+		if open, err = p.openCredit(ctx, void); err != nil {
+			return 0, err
 		}
 		open = min(open, max(0, -ownTotal(of)))
 	}
-	for i := 0; i < len(of.Later.CorrectedBy) && err == nil; i++ {
-		id := billing.InvoiceID(of.Later.CorrectedBy[i])
-		if err = p.recall(ctx, id); err != nil {
-			break
-		}
-		switch v := p.earlier[id]; {
-		case v.Void && (!v.Later.Along || slices.ContainsFunc(v.Lines, isAdjustment)): // uses that were taken back get a document again
-		case v.WasHeld():
+	all, err := p.corrections(ctx, of)
+	for _, v := range all {
+		switch {
+		case v.Void && slices.ContainsFunc(v.Lines, isAdjustment): // uses that were taken back get a document again
+		case license.IsHeldID(v.ID):
 			open = max(0, open+v.Total-ownTotal(v))
 		case isByHand(v):
 			open -= v.Total
 		}
 	}
 	return open, err
+}
+
+// fallInFees returns how much less the replacements of a void invoice bill in fees than it did. family is it and its corrections.
+func (p *plan) fallInFees(family []*license.Invoice) int64 {
+	fall := make(byLicense)
+	for _, v := range family {
+		for i := range v.Lines {
+			if l := &v.Lines[i]; l.Facts.Kind == string(billing.LineCommit) {
+				fall[l.LicenseID] += l.Amount
+			}
+		}
+	}
+	for i := range p.due {
+		for _, l := range p.due[i].Lines {
+			if isFee(l) && string(l.Replaces) == family[0].ID {
+				fall[l.License] -= l.Amount
+			}
+		}
+	}
+	return fall.credited()
 }
 
 // isByHand reports whether a correction is a credit by hand.
@@ -162,8 +216,8 @@ func ownTotal(v *license.Invoice) (sum int64) {
 	return sum
 }
 
-// reviewCredits counts the held credits of a month that has been run. It issues those for overage that nothing holds any
-// longer, since no later run would.
+// reviewCredits counts the held credits of a month that has been run. It issues those that nothing holds any longer,
+// unless a later run will, or they begin a replacement, which the vendor has to ask for.
 func reviewCredits(ctx context.Context, s *shard.Shard, vendor core.VendorID, month billing.Month, by license.By) (InvoiceRun, error) {
 	return retried(func() (run InvoiceRun, err error) {
 		p, err := planMonth(ctx, s, vendor, month, replaceMonth(month))
@@ -171,8 +225,12 @@ func reviewCredits(ctx context.Context, s *shard.Shard, vendor core.VendorID, mo
 			return run, err
 		}
 		for i := 0; i < len(p.due) && err == nil; i++ {
-			if d := &p.due[i]; d.corrects != "" && d.replaces == "" && !d.hasFees() {
-				err = p.settle(ctx, &run, d, by, atMonthEnd, nil)
+			d := p.due[i]
+			if d.movesOn() {
+				err = d.SetLines(slices.DeleteFunc(slices.Clone(d.Lines), isFee))
+			}
+			if err == nil && d.corrects != "" && len(d.Lines) > 0 && (d.replaces == "" || p.earlier[d.replaces].Later.ReplacedBy != "") {
+				err = p.settle(ctx, &run, &d, by, atMonthEnd, nil)
 			}
 		}
 		if err == nil {
@@ -208,10 +266,9 @@ func (v *seller) undismiss(ctx context.Context, id string, by license.By, all bo
 	}
 	var dismissed []*license.Invoice
 	var uncovered int64
-	for _, id := range of.Later.CorrectedBy {
-		switch c, err := v.r.document(ctx, v.vendor, id); {
-		case err != nil:
-			return err
+	corrections, err := v.corrections(ctx, of)
+	for _, c := range corrections {
+		switch {
 		case c.Void:
 		case c.Dismissed():
 			dismissed, uncovered = append(dismissed, c), uncovered+ownTotal(c)
@@ -228,8 +285,8 @@ func (v *seller) undismiss(ctx context.Context, id string, by license.By, all bo
 	return err
 }
 
-// lessDismissed takes an amount off the latest credits among a replacement's own lines. A dismissed credit has shown that
-// they were for fees which the replacement no longer has.
+// lessDismissed takes an amount off the latest credits among a replacement's own lines, since they were for fees
+// which the replacement no longer has.
 func lessDismissed(own []license.Correction, amount int64) []license.Correction {
 	for i := len(own) - 1; i >= 0; i-- {
 		part := min(amount, max(0, -own[i].Amount))

@@ -20,6 +20,7 @@ type Invoice struct {
 	Vendor  core.VendorID
 	Draft   bool
 	HeldFor HeldFor // of a draft that the automatic run doesn't issue
+	added   int64   // the part of Later.Corrected that is invoices of their own, if it also has credit notes
 }
 
 // keptInvoice converts an invoice to the form that the vendor's account stores.

@@ -46,7 +46,8 @@ const (
 	afterLoss                  // a lost cluster has run it: what it would have issued counts as billed, and the rest is held
 	writeOff                   // all of it counts as billed, but held credits
 	byName                     // the vendor issues this very draft
-	dismissal                  // or dismisses it
+	withAll                    // or all that are held for its reason, which leaves those with gaps
+	dismissal                  // the vendor dismisses it
 )
 
 // RunInvoices creates a vendor's invoices for a month, and resends those that could not
@@ -135,6 +136,9 @@ func (p *plan) waits(due *document, kept *license.Invoice, on occasion) bool {
 	if on == byName || on == dismissal {
 		return false
 	}
+	if on == withAll {
+		return p.holds(kept)
+	}
 	return due.against > 0 || on != onRequest && on != writeOff && (p.holds(kept) || on == afterLoss && p.books.OnlyHeld)
 }
 
@@ -146,6 +150,10 @@ func (p *plan) settle(ctx context.Context, run *InvoiceRun, due *document, by li
 	}
 	if p.waits(due, &kept, on) {
 		if due.against > 0 { // see creditMarks
+			return nil
+		}
+		if on == withAll {
+			run.Held++
 			return nil
 		}
 		held.Held++

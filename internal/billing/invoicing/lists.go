@@ -32,11 +32,11 @@ type Page struct {
 
 var errNoInvoice = &shard.Refusal{Code: core.NotFound, Detail: core.WhyInvoiceMissing.Text()}
 
-// named returns a vendor's stored invoices for people to read, without those that were lost.
+// named returns a vendor's stored invoices for people to read, without those that were lost. The dismissed ones count in costs.
 func (r *reader) named(ctx context.Context, vendor core.VendorID, kept []license.Invoice) (all []Invoice, err error) {
 	name := ""
 	for i := range kept {
-		if kept[i].Later.Lost && (!r.dismissed || !kept[i].Dismissed()) {
+		if kept[i].Later.Lost && !kept[i].Dismissed() {
 			continue
 		}
 		v := Invoice{Invoice: kept[i], Vendor: vendor}
@@ -45,7 +45,7 @@ func (r *reader) named(ctx context.Context, vendor core.VendorID, kept []license
 				return nil, err
 			}
 		}
-		if v.Later.CorrectedBy, err = r.undismissed(ctx, vendor, v.Later.CorrectedBy); err != nil {
+		if err = r.readCorrections(ctx, &v); err != nil {
 			return nil, err
 		}
 		nameParties(&v.Invoice, name)
@@ -54,20 +54,26 @@ func (r *reader) named(ctx context.Context, vendor core.VendorID, kept []license
 	return all, nil
 }
 
-// undismissed returns the ids of some corrections without the dismissed ones.
-func (r *reader) undismissed(ctx context.Context, vendor core.VendorID, ids []string) (rest []string, err error) {
+// readCorrections drops the dismissed ones of an invoice's corrections, and adds up its supplements.
+func (r *reader) readCorrections(ctx context.Context, v *Invoice) error {
+	ids := v.Later.CorrectedBy
+	if len(ids) == 0 || len(ids) == 1 && !license.IsHeldID(ids[0]) { // Later.Corrected tells all
+		return nil
+	}
+	v.Later.CorrectedBy = nil
 	for _, id := range ids {
-		v := &license.Invoice{}
-		if license.IsHeldID(id) {
-			if v, err = r.document(ctx, vendor, id); err != nil {
-				return nil, err
-			}
+		c, err := r.document(ctx, v.Vendor, id)
+		if err != nil {
+			return err
 		}
-		if !v.Dismissed() {
-			rest = append(rest, id)
+		if !c.Dismissed() {
+			v.Later.CorrectedBy = append(v.Later.CorrectedBy, id)
+		}
+		if !c.Void {
+			v.added += max(0, c.Total)
 		}
 	}
-	return rest, nil
+	return nil
 }
 
 // Named returns the invoices of a run for people to read.
@@ -82,7 +88,7 @@ func (r *reader) stored(ctx context.Context, vendor core.VendorID, list *license
 		return Page{}, err
 	}
 	items, err := r.named(ctx, vendor, page.Items)
-	return Page{items, page.Next}, err
+	return Page{slices.DeleteFunc(items, func(v Invoice) bool { return v.Dismissed() }), page.Next}, err
 }
 
 // invoice reads one of a vendor's invoices. Refusal: not_found.
@@ -134,7 +140,7 @@ func (r *reader) issued(ctx context.Context, vendor core.VendorID, customer stri
 		}
 	}
 	is := func(v *Invoice) bool {
-		return core.SameCRMID(cmp.Or(v.CRMAccount, string(v.TenantID)), customer)
+		return !v.Dismissed() && core.SameCRMID(cmp.Or(v.CRMAccount, string(v.TenantID)), customer)
 	}
 	return func(f Filter) (Page, error) { return r.find(ctx, to, f, is) }, nil
 }

@@ -21,7 +21,7 @@ const (
 	PaymentPaid    Payment = "paid"
 )
 
-// PaymentOn returns a document's state on a day, or "" if it has nothing to pay.
+// PaymentOn returns a document's state on a day, or "" if it has nothing to pay, or another system asks for the money.
 func (v *Invoice) PaymentOn(day billing.Day) Payment {
 	terms := &v.Details.Payment
 	switch {
@@ -29,7 +29,7 @@ func (v *Invoice) PaymentOn(day billing.Day) Payment {
 		return ""
 	case v.Later.PaidDay != 0:
 		return PaymentPaid
-	case v.Details.Statement || left(&v.Invoice) == 0:
+	case v.Details.Statement || v.Details.Withheld || v.Total+v.credited() <= 0:
 		return ""
 	case terms.Stated && billing.DayAt(v.CreatedMillis)+billing.Day(terms.Days) < day:
 		return PaymentOverdue
@@ -37,9 +37,12 @@ func (v *Invoice) PaymentOn(day billing.Day) Payment {
 	return PaymentOpen
 }
 
-// payable returns an invoice's total and tax, less its credit notes. What adds to it is an invoice of its own.
+// credited returns the sum of an invoice's credit notes. What adds to it is an invoice of its own.
+func (v *Invoice) credited() int64 { return min(0, v.Later.Corrected-v.added) }
+
+// payable returns an invoice's total and tax, less its credit notes.
 func (v *Invoice) payable() (net, tax int64, err error) {
-	credited := min(0, v.Later.Corrected)
+	credited := v.credited()
 	tax, err = billing.TaxOn(credited, billing.BasisPoints(v.Details.Tax.Rate))
 	return v.Total + credited, v.Details.TaxMinor + tax, err
 }
@@ -88,8 +91,11 @@ func (v *Standing) Overdue(ctx context.Context, s *shard.Shard, vendor core.Vend
 	if known {
 		return sums, nil
 	}
-	if sums, _, err = Sums(ctx, s, vendor, Filter{Payment: PaymentOverdue}, shard.ReadOptions{MinIndex: read.Applied}); err != nil || key.changes == 0 {
-		return sums, err // before format 3, changes were not counted
+	if sums, _, err = Sums(ctx, s, vendor, Filter{Payment: PaymentOverdue}, shard.ReadOptions{MinIndex: read.Applied}); err != nil {
+		return nil, err
+	}
+	if key.changes == 0 { // before format 3, changes were not counted
+		return sums, nil
 	}
 	overdue.Lock()
 	defer overdue.Unlock()

@@ -191,7 +191,7 @@ func (p *plan) nameDays(ctx context.Context, v *billing.Invoice) error {
 	var lines []billing.LineItem
 	for i := range v.Lines {
 		l := &v.Lines[i]
-		if l.Before == 0 || l.Amount == 0 {
+		if l.Fee == 0 || l.Before == 0 || l.Amount == 0 {
 			lines = append(lines, *l)
 			continue
 		}
@@ -257,7 +257,7 @@ func orderOf(v *license.Invoice, id core.LicenseID) string {
 func (p *plan) identify(era string) {
 	taken := make(map[billing.InvoiceID]bool, len(p.there))
 	for i := range p.there {
-		taken[billing.InvoiceID(p.there[i].ID)] = true
+		taken[billing.InvoiceID(strings.TrimSuffix(p.there[i].ID, license.HeldID("", 0)))] = true // see dismissShares
 	}
 	inherited := make(map[billing.InvoiceID]bool)
 	for _, later := range []bool{false, true} {

@@ -162,7 +162,7 @@ func (r *reader) received(ctx context.Context, account core.TenantID, f Filter, 
 		return page, err
 	}
 	is := receivedBy(account, contracts)
-	page, err = r.find(ctx, to, f, func(v *Invoice) bool { return is(v) && (id == "" || v.ID == id) })
+	page, err = r.find(ctx, to, f, func(v *Invoice) bool { return is(v) && !v.Dismissed() && (id == "" || v.ID == id) })
 	for i := range page.Items {
 		switch v := &page.Items[i]; {
 		case v.Details.Withheld:

@@ -144,7 +144,6 @@ func (r *reader) tenantDifferences(ctx context.Context, costs *billing.Costs, co
 	if costs.Period >= r.month { // it has no documents yet
 		return unbilled, all, nil
 	}
-	r.dismissed = true
 	page, err := r.find(ctx, addressesOf(contracts), Filter{Month: costs.Period, Limit: math.MaxInt32}, receivedBy(costs.Tenant, contracts))
 	for i := 0; i < len(page.Items) && err == nil; i++ {
 		err = addOwnLines(all, &page.Items[i].Invoice)

@@ -39,10 +39,8 @@ func (v *seller) void(ctx context.Context, id string, by license.By, reason stri
 	case v.Paused:
 		return void, mirror, w, errPaused
 	}
-	if len(void.Later.CorrectedBy) > 0 {
-		if err := v.undismiss(ctx, id, by, true); err != nil {
-			return void, mirror, w, err
-		}
+	if err := v.undismiss(ctx, id, by, true); err != nil {
+		return void, mirror, w, err
 	}
 	for _, correction := range void.Later.CorrectedBy {
 		if _, _, _, err := v.void(ctx, correction, by, reason, true); err != nil && !errors.Is(err, errNoInvoice) { // one that was lost

@@ -3,6 +3,7 @@ package invoicing
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -39,9 +40,9 @@ func (d *document) heldFor() HeldFor {
 const maxPlanned = 2000
 
 // eachWaiting calls visit for each month with drafts that wait for the vendor's word, oldest first. It returns how many
-// earlier months it has left out.
+// earlier months it has left out. A month of which nothing was done doesn't count towards maxPlanned, or no request would get past it.
 func (v *Standing) eachWaiting(ctx context.Context, s *shard.Shard, vendor core.VendorID, why HeldFor, opt shard.ReadOptions,
-	visit func(*plan, []*document) error,
+	visit func(*plan, []*document) (done bool, err error),
 ) (omitted int, err error) {
 	_, months := v.HeldCredits()
 	latest := max(v.Through, v.DraftMonth(s))
@@ -57,14 +58,17 @@ func (v *Standing) eachWaiting(ctx context.Context, s *shard.Shard, vendor core.
 		}
 		var due []*document
 		for i := range p.due {
-			if d := &p.due[i]; d.heldFor() == why && (why == HeldForEarlier || !d.hasFees() || p.month == latest) {
+			if d := &p.due[i]; d.heldFor() == why && (why == HeldForEarlier || !d.movesOn() || p.month == latest) {
 				due = append(due, d)
 			}
 		}
-		if err := errors.Join(append(p.failed, visit(p, due))...); err != nil {
+		done, err := visit(p, due)
+		if err := errors.Join(append(p.failed, err)...); err != nil {
 			return 0, err
 		}
-		planned += len(p.contracts)
+		if done {
+			planned += len(p.contracts)
+		}
 	}
 	return len(months), err
 }
@@ -90,10 +94,10 @@ func WaitingDrafts(ctx context.Context, s *shard.Shard, vendor core.VendorID, on
 	}
 	for _, why := range []HeldFor{HeldForCredit, HeldForEarlier} {
 		if err == nil && (only == "" || only == why) {
-			all.Omitted, err = v.eachWaiting(ctx, s, vendor, why, opt, func(p *plan, due []*document) error {
+			all.Omitted, err = v.eachWaiting(ctx, s, vendor, why, opt, func(p *plan, due []*document) (bool, error) {
 				some, err := p.drafts(ctx, due)
 				all.Items, fresh = append(all.Items, some...), p.r.Freshness()
-				return err
+				return true, err
 			})
 		}
 	}
@@ -103,14 +107,16 @@ func WaitingDrafts(ctx context.Context, s *shard.Shard, vendor core.VendorID, on
 
 // Decided is the result of issuing or dismissing all drafts that are held for one reason.
 type Decided struct {
-	Periods []billing.Month // whose drafts these were
-	Left    int             // earlier months that need another request
+	Periods    []billing.Month // whose drafts these were
+	Left       int             // earlier months that need another request
+	Incomplete int64           // drafts that still wait, since they lack details
 	shard.Written
 }
 
-// IssueWaiting issues the drafts that are held for an earlier month or for a credit. Refusal: invalid_field, after a restore.
+// IssueWaiting issues the drafts that are held for an earlier month or for a credit, except those that lack details.
+// Refusal: invalid_field, after a restore.
 func IssueWaiting(ctx context.Context, s *shard.Shard, vendor core.VendorID, why HeldFor, by license.By) (Decided, error) {
-	return decideAll(ctx, s, vendor, why, by, byName)
+	return decideAll(ctx, s, vendor, why, by, withAll)
 }
 
 // DismissWaiting dismisses them.
@@ -128,11 +134,14 @@ func decideAll(ctx context.Context, s *shard.Shard, vendor core.VendorID, why He
 		case why == HeldForEarlier && on == dismissal:
 			done.Periods, run.Written, err = v.dismissEarlier(ctx, by)
 		default:
-			done.Left, err = v.eachWaiting(ctx, s, vendor, why, v.r.Options, func(p *plan, due []*document) error {
-				if len(due) > 0 && !slices.Contains(done.Periods, p.month) {
+			done.Left, err = v.eachWaiting(ctx, s, vendor, why, v.r.Options, func(p *plan, due []*document) (bool, error) {
+				before := run.Held
+				err := p.decide(ctx, &run, due, by, on)
+				some := int64(len(due)) > run.Held-before
+				if some && !slices.Contains(done.Periods, p.month) {
 					done.Periods = append(done.Periods, p.month)
 				}
-				return p.decide(ctx, &run, due, by, on)
+				return some, err
 			})
 		}
 		if err == nil && run.Applied == "" { // nothing has waited
@@ -140,11 +149,11 @@ func decideAll(ctx context.Context, s *shard.Shard, vendor core.VendorID, why He
 		}
 		return run, err
 	})
-	done.Written = run.Written
+	done.Written, done.Incomplete = run.Written, run.Held
 	return done, err
 }
 
-// dismissEarlier dismisses all earlier months. However many they are, that takes a share for each license.
+// dismissEarlier dismisses all earlier months. However many they are, that takes a share for each license and price.
 func (v *seller) dismissEarlier(ctx context.Context, by license.By) ([]billing.Month, shard.Written, error) {
 	items, err := v.r.earlierItems(ctx, v.vendor, &v.Standing)
 	if err != nil {
@@ -154,7 +163,7 @@ func (v *seller) dismissEarlier(ctx context.Context, by license.By) ([]billing.M
 	for i := range items {
 		shares[i] = items[i].Share
 	}
-	w, err := v.dismissShares(ctx, "inv-"+(v.From-1).String()+"-all", shares, by)
+	w, err := v.dismissShares(ctx, fmt.Sprint("inv-", v.From-1, "-all", v.Ledger.Changes), shares, by)
 	return periodsOf(items), w, err
 }
 

@@ -157,11 +157,14 @@ func (v *vendorList) addInvoicing(ctx context.Context) error {
 		return err
 	}
 	overdue, err := standing.Overdue(ctx, v.shard, v.id, fresh)
+	if err != nil { // the other items stand without it
+		v.shard.Logger().Warn("the overdue invoices can't be read", "vendor", string(v.id), "error", err)
+	}
 	for _, sum := range overdue {
 		v.add(item{Kind: core.TodayInvoicesOverdue, Severity: core.SeverityWarning, Count: sum.Count, Amount: number(sum.Gross, sum.Currency), Currency: sum.Currency}, sum.Count)
 	}
-	if err != nil || !v.may(core.ActManageBilling) {
-		return err
+	if !v.may(core.ActManageBilling) {
+		return nil
 	}
 	if err := v.addUndecided(ctx, &standing); err != nil {
 		return err

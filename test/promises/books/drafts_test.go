@@ -359,13 +359,14 @@ func TestOverdueInvoices(t *testing.T) {
 	d.product = "ide"
 	d.sell(5, 100, everyMonth, dollars)
 	d.fillsIn()
-	d.connect()
 	d.at(date("02-01"))
+	d.runMonth(date("01-01")) // the one in dollars lacks an exchange rate
 	d.at(date("02-15"))
 	d.home("invoices_overdue")
 	d.at(date("02-16"))
 	d.home("invoices_overdue", "[1 1190 EUR]", "[1 119 USD]")
 	d.at(date("03-01"))
+	d.runMonth(date("02-01"))
 	d.at(date("04-01"))
 	for _, v := range d.papers() {
 		if v.Period == "2028-01" && v.Total == 100 {

@@ -35,13 +35,13 @@ func billed(t txn.View, id core.LicenseID) (*license.Billed, error) {
 }
 
 // isBilled reports whether any part of a share has been billed by an invoice that is not void.
-// For a prepaid one, that is anything but the amount that its sender knew of.
-func isBilled(b *license.Billed, s *license.Share) bool {
+// Where amounts are kept, that is anything but the amount that its sender knew of.
+func isBilled(b *license.Billed, s *license.Share, format6 bool) bool {
 	prepaid := int64(0)
 	for _, o := range b.Spans {
 		switch {
 		case o.Void || o.Overage != s.Overage || o.First > s.Last || s.First > o.Last || apart(&o, s):
-		case o.Prepaid && s.Prepaid:
+		case o.Prepaid && s.Prepaid, !o.Prepaid && o.Minor != 0 && format6:
 			prepaid += o.Minor
 		default:
 			return true
@@ -112,6 +112,9 @@ func (t *Txn) applyIssueInvoice(p *license.IssueInvoice) (*license.InvoiceResult
 	v.Later = license.InvoiceSequel{Lost: p.Lost}
 	if v.Dismissed() {
 		t.auditTerms(actionInvoiceDismiss, v.ID, actor, &p.By)
+		if !stored { // so that no other draft takes its id
+			t.storeInvoice(v)
+		}
 	}
 	if err := t.replace(v); err != nil || !stored {
 		return &license.InvoiceResult{Invoice: *v}, err
@@ -148,7 +151,7 @@ func (t *Txn) bill(shares []license.Share, month uint32, invoice string) (refusa
 			}
 			records[s.LicenseID] = b
 		}
-		if isBilled(b, s) {
+		if isBilled(b, s, t.Format() >= 6) {
 			return refusedInvoice(core.AlreadyExists, core.WhyAlreadyBilled.In("shares", s.LicenseID)), nil
 		}
 		addBilled(b, s, invoice)

@@ -46,7 +46,7 @@ func TestNothingIsBilledTwice(t *testing.T) {
 		{First: 9, Last: 9, Prepaid: true, Before: 120}: false, {First: 9, Last: 9, Prepaid: true, Before: 100}: true,
 		{First: 9, Last: 9, Before: 120}: true, {First: 10, Last: 10, Prepaid: true, Before: 1}: true,
 	} {
-		require.Equal(t, want, isBilled(b, &s), "%+v", s)
+		require.Equal(t, want, isBilled(b, &s, true), "%+v", s)
 	}
 }
 
@@ -54,10 +54,10 @@ func TestTermsOfOneMonthAreBilledApart(t *testing.T) {
 	const renewal = 740_000
 	first := license.Span{First: 9, Last: 9, Prepaid: true, Minor: 100, Invoice: "a"}
 	b, later := &license.Billed{Spans: []license.Span{first}}, &license.Share{First: 9, Last: 9, Prepaid: true, Minor: 20, Of: renewal}
-	require.False(t, isBilled(b, later))
+	require.False(t, isBilled(b, later, true))
 	addBilled(b, later, "b")
-	require.True(t, isBilled(b, later))
-	require.False(t, isBilled(b, &license.Share{First: 9, Last: 9, Prepaid: true, Before: 100}))
+	require.True(t, isBilled(b, later, true))
+	require.False(t, isBilled(b, &license.Share{First: 9, Last: 9, Prepaid: true, Before: 100}, true))
 
 	b.Spans[0].Void = true
 	addBilled(b, later, "c")
