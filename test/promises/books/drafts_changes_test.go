@@ -96,6 +96,9 @@ func TestVoidOfAReplacementAfterDismissal(t *testing.T) {
 	d.runMonth(date("01-01"))
 	d.at(date("08-02"))
 	d.invoiced(12000, -6000, 6000, -12000, 6000, -6000, 6000)
+	var last document
+	d.must(d.vendor, "GET /billing/invoices/"+invoice.ID+"-r3", nil, &last)
+	require.Len(t, last.Lines, 6, "only the months up to June")
 	d.addsUp(0)
 }
 
