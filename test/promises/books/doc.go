@@ -23,6 +23,7 @@
 //
 // A third of the histories begin in format 5. Until their switch they have no backup, held draft, refused cut or departure from a chain,
 // and a chain's flags and renewals are taken from the API. A license that is sold then pays for the last day of a short month separately.
+// Nobody leaves during a renewal that an earlier end has brought forward in format 5, which binds only for the term that was agreed before.
 //
 // A month that would begin on a day that its calendar month lacks begins on the last day. The judges leave these choices to the product:
 //

@@ -243,7 +243,8 @@ func (w *world) awaitRenewal(ch *chain, s *sale) {
 // leaveChains has the regular customer end its licenses, or delete its account shortly before a term ends.
 // It owes the terms that have begun.
 func (w *world) leaveChains(ch *chain, deletes bool) {
-	if w.old {
+	renewedEarly := func(s sale) bool { return s.old && s.cut && s.renewed && len(s.cycles) == 1 && !s.over } // in format 5
+	if w.old || slices.ContainsFunc(w.chains, func(ch chain) bool { return slices.ContainsFunc(ch.sales, renewedEarly) }) {
 		return
 	}
 	if deletes {
