@@ -2387,8 +2387,8 @@ func (z Cycle) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *Deal) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 26
-	o = append(o, 0xdc, 0x0, 0x1a)
+	// array header, size 27
+	o = append(o, 0xdc, 0x0, 0x1b)
 	o, err = z.Agreed.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "Agreed")
@@ -2455,6 +2455,7 @@ func (z *Deal) MarshalMsg(b []byte) (o []byte, err error) {
 	}
 	o = msgp.AppendBool(o, z.WholeMonths)
 	o = msgp.AppendInt64(o, z.TookOverMillis)
+	o = msgp.AppendBool(o, z.Forgone)
 	return
 }
 
@@ -2771,6 +2772,14 @@ func (z *Deal) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		if zb0001--; zb0001 == 0 {
 			break
 		}
+		z.Forgone, bts, err = msgp.ReadBoolBytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Forgone")
+			return
+		}
+		if zb0001--; zb0001 == 0 {
+			break
+		}
 		for ; zb0001 > 0; zb0001-- {
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2804,7 +2813,7 @@ func (z *Deal) Msgsize() (s int) {
 	for za0002 := range z.Billed {
 		s += z.Billed[za0002].Msgsize()
 	}
-	s += msgp.Int64Size + msgp.ArrayHeaderSize + (len(z.Cycles) * (21 + msgp.Int64Size + msgp.Int64Size)) + msgp.BoolSize + msgp.Int64Size
+	s += msgp.Int64Size + msgp.ArrayHeaderSize + (len(z.Cycles) * (21 + msgp.Int64Size + msgp.Int64Size)) + msgp.BoolSize + msgp.Int64Size + msgp.BoolSize
 	return
 }
 

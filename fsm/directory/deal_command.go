@@ -120,6 +120,8 @@ type Deal struct {
 	WholeMonths bool `since:"6"`
 	// TookOverMillis is when it ended the renewal that had bridged its first days.
 	TookOverMillis int64 `since:"6"`
+	// Forgone means that it had yet to begin when its tenant asked to be deleted. It costs nothing unless that is canceled.
+	Forgone bool `since:"6"`
 }
 
 // Item is something that the tenant did not ask for, and can refuse for a time.

@@ -78,6 +78,9 @@ func (s *state) setOutlook(l *License, outlook Outlook) bool {
 func (s *state) reviewTenant(id core.TenantID) {
 	s.touch(s.licenses.byTenant[id]...)
 	for _, l := range s.licenses.byTenant[id] {
+		if forgone := s.leaves(id) && s.hasOutlooks() && l.Terms.StartMillis > s.meta.ClockMillis; forgone != l.Deal.Forgone {
+			s.changeLicense(l, func() { l.Deal.Forgone = forgone })
+		}
 		if l.Status == core.LicenseExpired && l.Outlook.Lapse == core.LapseLeaving && !s.leaves(id) {
 			s.changeLicense(l, func() {
 				if l.Status = core.LicenseProvisioned; l.SuspendedMillis != 0 {

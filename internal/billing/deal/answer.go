@@ -133,6 +133,9 @@ func (d *Draft) Refuse(id core.LicenseID, name string, at int64, needed bool) *R
 	}
 	next.Terms.AutoRenew = next.Terms.AutoRenew && !d.superseded(l, &next.Terms)
 	d.revise(l, next, core.EventLicenseRefused, event)
+	if !l.Terms.AddOn {
+		d.freeAddOns()
+	}
 	if item.Kind == core.ItemLicense {
 		return cmp.Or(d.passOn(was, l), d.endPredecessor(was))
 	}

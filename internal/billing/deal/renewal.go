@@ -51,7 +51,7 @@ func (d *Draft) Announce(id core.LicenseID) (renewed []directory.License) {
 	}
 	long := until-end > 31*millisPerDay
 	if long && midnight(d.Now) > end-Notice && !d.byFlag() {
-		d.noteLateRenewal(&next)
+		d.noteLateRenewal(&next, end)
 	}
 	next.Deal.AnnouncedMillis = end
 	if d.store(l, &next); !long {
@@ -65,15 +65,35 @@ func (d *Draft) Announce(id core.LicenseID) (renewed []directory.License) {
 	return renewed
 }
 
-// noteLateRenewal lets a license's next renewal be refused after it has begun, unless the amendment that brought it can be.
-func (d *Draft) noteLateRenewal(l *directory.License) {
+// noteLateRenewal lets the renewal that begins at a time be refused after that, unless the amendment that brought it can be.
+func (d *Draft) noteLateRenewal(l *directory.License, begins int64) {
+	if _, amended := OpenItem(l, Name(&directory.Item{Kind: core.ItemEnd, FromMillis: begins}), d.Now); amended {
+		return
+	}
 	item := directory.Item{
-		Kind: core.ItemEnd, FromMillis: l.Terms.EndMillis, Before: d.inForce(l), Fields: dateFields,
+		Kind: core.ItemRenewal, NotedMillis: d.Now, FirstNotedMillis: min(begins, d.Now), FromMillis: begins, Before: d.inForce(l), Fields: dateFields,
 		BoundMillis: l.Deal.BoundMillis, TermMonths: l.TermMonths, TermDays: l.TermDays,
 	}
-	if _, amended := OpenItem(l, Name(&item), d.Now); !amended {
-		item.Kind, item.NotedMillis, item.Before.AutoRenew = core.ItemRenewal, d.Now, false
-		d.note(l, item)
+	item.Before.EndMillis, item.Before.AutoRenew = begins, false
+	d.note(l, item)
+}
+
+// freeAddOns lets the customer refuse the recent renewals of add-ons, once no license that they have renewed beside is left.
+func (d *Draft) freeAddOns() {
+	for _, l := range d.all {
+		begins := l.Deal.RenewedMillis
+		if !l.Terms.AddOn || over(l) || begins+Window <= d.Now || d.byFlag() {
+			continue
+		}
+		stays := func(o *directory.License) bool {
+			void := o.Deal.Annulled || o.Deal.CutMillis != 0 || o.Synced == 0
+			return !o.Terms.AddOn && !void && (o.Terms.EndMillis == 0 || o.Renews() && !over(o) || o.Terms.EndMillis > midnight(d.Now)+millisPerDay)
+		}
+		if _, noted := OpenItem(l, Name(&directory.Item{Kind: core.ItemRenewal, NotedMillis: d.Now, FromMillis: begins}), d.Now); !noted && !slices.ContainsFunc(d.all, stays) {
+			next := d.copyOf(l)
+			d.noteLateRenewal(next, begins)
+			d.store(l, next)
+		}
 	}
 }
 

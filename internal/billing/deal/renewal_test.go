@@ -9,6 +9,7 @@ import (
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
+	"github.com/cloudlicenses/cloudlicenses/internal/core"
 )
 
 // renewals has each license's flag, and until when it renews or why not.
@@ -111,4 +112,28 @@ func TestDayAfterTheLastRenewalIsRefused(t *testing.T) {
 func TestUsedDaysOfAnExtensionAreOwedIfNoRenewalGaveThem(t *testing.T) {
 	y := tell(t).sell("02-10", 2, 400, addOn, renews).on("12-01").end("2028-04-01").on("2028-01-20").refuse("end-2028-01-01", true)
 	require.Equal(t, "2028-01-20", lastDay(y.license().Terms.EndMillis))
+}
+
+func TestAddOnsRenewalCanBeRefusedWithItsLicense(t *testing.T) {
+	renewed := func(y *story, on string) *story {
+		y.sell("02-10", 2, 400, addOn, renews).followed().on(on)
+		y.of("lic-1").Status = core.LicenseExpired
+		y.of("lic-2").Terms.EndMillis, y.of("lic-2").Deal.RenewedMillis = at("2029-01-01"), at("2028-01-01")
+		return y
+	}
+	stories{
+		"which is refused": {func(y *story) { renewed(y, "2028-01-10").refuse("license", false) }, "renewal-2028-01-01"},
+		"or annulled":      {func(y *story) { renewed(y, "2028-01-10").revoke(true) }, "renewal-2028-01-01"},
+		"but not revoked":  {func(y *story) { renewed(y, "2028-01-10").revoke(false) }, ""},
+		"nor much later":   {func(y *story) { renewed(y, "2028-03-10").revoke(true) }, ""},
+	}.see(t, func(y *story) (names string) {
+		for _, item := range OpenItems(y.of("lic-2"), y.now) {
+			names += Name(&item)
+		}
+		if names != "" {
+			y.id = "lic-2"
+			require.Equal(y, "2027-12-31", lastDay(y.refuse(names, false).license().Terms.EndMillis))
+		}
+		return names
+	})
 }

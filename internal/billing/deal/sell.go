@@ -41,6 +41,9 @@ func (d *Draft) End(c *directory.SetLicenseStatus) *Refusal {
 		if !c.Annul {
 			return d.endPredecessor(&was)
 		}
+		if !l.Terms.AddOn {
+			d.freeAddOns()
+		}
 	}
 	return nil
 }

@@ -40,7 +40,7 @@ func contractOf(l *directory.License, vendorName string) billing.ContractLine {
 		License: l.ID, Vendor: l.VendorID, VendorName: vendorName, Tenant: l.TenantID, CRMAccount: l.CRMAccount, CustomerName: l.Company,
 		Product: l.ProductID, ProductName: cmp.Or(l.ProductName, string(l.ProductID)), Currency: t.Currency,
 		Start: billing.DayAt(t.StartMillis), End: billing.LastDay, Cycle: billing.Cycle(t.Cycle), Unit: t.Seats.Metering.Unit, Weighted: t.Seats.Weights != "",
-		AddOn: t.AddOn, MadeMillis: l.CreatedMillis, RevokedMillis: l.RevokedMillis, Annulled: l.Deal.Annulled, CycleFromDay: t.CycleFromDay,
+		AddOn: t.AddOn, MadeMillis: l.CreatedMillis, RevokedMillis: l.RevokedMillis, Annulled: l.Deal.Annulled || l.Deal.Forgone, CycleFromDay: t.CycleFromDay,
 		OwedUntil: dayBefore(l.Deal.OwedMillis), BilledUntil: dayBefore(t.BilledMillis),
 		Renews: l.Renews() && l.Status != core.LicenseRevoked && l.Status != core.LicenseExpired, RenewsUntil: dayBefore(l.Outlook.MaxMillis),
 		WholeMonths: l.Deal.WholeMonths,

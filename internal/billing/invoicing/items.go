@@ -54,8 +54,16 @@ func RefuseUnneeded(ctx context.Context, r *shard.Reader, d *deal.Draft, at int6
 	for i := range d.Original {
 		d.License(d.Original[i].ID).Before = nil // it is about to end, whatever becomes of an amendment
 	}
+	var mains, addOns []core.LicenseID // refusing a license can open the renewals of its add-ons
 	for i := range d.Original {
-		l := d.License(d.Original[i].ID)
+		if l := &d.Original[i]; l.Terms.AddOn {
+			addOns = append(addOns, l.ID)
+		} else {
+			mains = append(mains, l.ID)
+		}
+	}
+	for _, id := range append(mains, addOns...) {
+		l := d.License(id)
 		var unneeded []directory.Item
 		for _, item := range deal.OpenItems(l, at) {
 			if deal.IsNextRenewal(&item) || l.Synced == 0 {

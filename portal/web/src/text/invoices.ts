@@ -110,6 +110,7 @@ const en = {
   issueAll: 'Issue all…',
   dismissAll: 'Dismiss all…',
   issuedAll: 'The drafts are issued.',
+  incompleteLeft: (n: number): string => (n === 1 ? '1 draft still waits, because details are missing.' : `${formatCount(n)} drafts still wait, because details are missing.`),
   dismissedAll: 'The drafts are dismissed.',
   monthsLeft: (n: number): string => (n === 1 ? '1 more month isn’t listed yet.' : `${formatCount(n)} more months aren’t listed yet.`),
   undecided: {
@@ -261,6 +262,7 @@ const de: typeof en = {
   issueAll: 'Alle ausstellen …',
   dismissAll: 'Alle verwerfen …',
   issuedAll: 'Die Entwürfe sind ausgestellt.',
+  incompleteLeft: (n) => (n === 1 ? '1 Entwurf wartet noch, weil Angaben fehlen.' : `${formatCount(n)} Entwürfe warten noch, weil Angaben fehlen.`),
   dismissedAll: 'Die Entwürfe sind verworfen.',
   monthsLeft: (n) => (n === 1 ? '1 weiterer Monat ist noch nicht aufgeführt.' : `${formatCount(n)} weitere Monate sind noch nicht aufgeführt.`),
   undecided: {

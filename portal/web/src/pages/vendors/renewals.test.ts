@@ -21,6 +21,8 @@ test('each contract says what follows it', () => {
     license('long ago', 'e', '2025-01-01', '2025-12-31'),
     license('followed', 'f', '2026-01-01', '2026-11-30'),
     license('follows', 'f', '2026-12-01', null),
+    license('bridged', 'g', '2026-01-01', '2026-12-09'),
+    license('late', 'g', '2026-12-01', null),
   ], '2026-12-20');
   expect(found.map((r) => [r.license.license_id, r.days, r.sequel, r.next?.license_id])).toEqual([
     ['ended', -1, 'ended', undefined],

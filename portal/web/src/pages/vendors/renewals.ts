@@ -42,7 +42,9 @@ export function renewalsOf(licenses: readonly License[], today: string): Renewal
       const end = license.contract.end_date;
       if (end === null) return [];
       const days = daysBetween(today, end);
-      const [later] = same.filter((other) => startOf(other) > end).toSorted((a, b) => startOf(a).localeCompare(startOf(b)));
+      // A successor that was delivered late has a first day within the renewal that bridged it.
+      const follows = (other: License): boolean => startOf(other) > (license.add_on === true || days >= 0 ? end : startOf(license));
+      const [later] = same.filter(follows).toSorted((a, b) => startOf(a).localeCompare(startOf(b)));
       if (days < -lapsedDays || (later !== undefined && startOf(later) <= today)) return [];
       const next = later !== undefined && license.add_on === true && startOf(later) !== addDays(end, 1) ? undefined : later;
       const alone = days < 0 ? 'ended' : 'ends';

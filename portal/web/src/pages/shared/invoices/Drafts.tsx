@@ -71,7 +71,7 @@ function Undecided({ why, monthsLeft, manages }: { why: Why; monthsLeft: number;
   const [open, setOpen] = useState<'issue' | 'dismiss'>();
   const close = (): void => setOpen(undefined);
   const words = text.undecided[why];
-  const issue = useWrite(() => issueAll(why), { stale, done: text.issuedAll, failed: 'self', onSuccess: close });
+  const issue = useWrite(() => issueAll(why), { stale, done: (all) => (all.incomplete === undefined ? text.issuedAll : text.incompleteLeft(all.incomplete)), failed: 'self', onSuccess: close });
   const dismiss = useWrite(() => api.POST(issuing('/drafts/dismiss'), { params: { query: { held_for: why } } }), { stale, done: text.dismissedAll, failed: 'self', onSuccess: close });
   return (
     <Group className="card no-print" justify="space-between" p="sm" px="md" gap="xs" role="group" aria-label={words.status}>
