@@ -69,8 +69,11 @@ func RefuseUnneeded(ctx context.Context, r *shard.Reader, d *deal.Draft, at int6
 			if deal.IsNextRenewal(&item) || l.Synced == 0 {
 				continue
 			}
-			then := deal.New(d.After(), at)
-			needed, err := ReadNeeded(ctx, r, then, then.License(l.ID), &item)
+			then, alone := deal.New(d.After(), at), item
+			if item.Kind == core.ItemEnd { // no renewal gives a leaver those days instead
+				alone.Before.AutoRenew = false
+			}
+			needed, err := ReadNeeded(ctx, r, then, then.License(l.ID), &alone)
 			if err != nil {
 				return err
 			}
