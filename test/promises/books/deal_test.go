@@ -116,6 +116,7 @@ type deal struct {
 	changed          day
 	delivered        day
 	items            []item
+	replaced         []item // the items of its earlier licenses
 	overage          float64
 }
 

@@ -35,15 +35,17 @@
 //   - Whether a leaver owes a deal's unused renewal in its first 30 days: a clock that jumps makes announcements late.
 //   - Which term a line is for, if a license has both ended early and renewed. If its months begin on its own day, only its sum is judged.
 //   - What a chain's coming renewal adds to the costs of the running month.
+//   - Whether a correction names an invoice or one of its supplements, which have the same tax and parties.
 //   - Whether a credit is held if the rest refunds all that is left of its invoice, and whether a replacement keeps a credit by hand that
-//     has stood for a dismissed one. A replacement may keep the tax rate of a fee that was billed in advance.
+//     has stood for a dismissed one, or that its lower fees make up for. A replacement may keep the tax rate of a fee that was billed in advance.
 //
 // No change follows an extension on its day, and no sale the end of a chain's license. Only drafts of fees are dismissed.
-// A dismissed month stays billed elsewhere whatever it comes to cost.
+// What was dismissed of a month is never refunded, and a rise above it is invoiced.
 //
 // The judges allow for what a restore can't know. If it loses invoices and also changes that went into them, the sums that are billed
 // for the deals and chains of that time are not judged, nor is the holding of credits.
-// A correction of a lost invoice need not name it. A void that is repeated keeps its id.
+// A correction of a lost invoice need not have its number, and has the tax of a lost one or of the time of supply, unless changes
+// were lost too. A void that is repeated keeps its id.
 //
 //	go test ./test/promises/books                      # a few seeds
 //	go test ./test/promises/books -seeds 100           # more

@@ -50,7 +50,10 @@ func (w *world) decideHeld(dismisses, all bool) {
 		}
 		w.must(w.vendor, "POST /billing/drafts/"+one+verb+map[bool]string{true: "?held_for=" + reason}[all], nil, nil)
 		left := w.held(reason)
-		if at := slices.IndexFunc(left, func(v document) bool { return all || slices.Equal(v.Lines, drafts[0].Lines) }); at >= 0 {
+		if at := slices.IndexFunc(left, func(v document) bool {
+			lacksDetails := !dismissed && len(v.Gaps) > 0 && v.CorrectsID == ""
+			return all && !lacksDetails || !all && slices.Equal(v.Lines, drafts[0].Lines)
+		}); at >= 0 {
 			w.broken("M6, a draft waits although the vendor has decided", "%s", left[at])
 		}
 	}
@@ -63,17 +66,33 @@ func (w *world) dismissed(fits func(line) bool) bool {
 	})
 }
 
-// byHand returns what the vendor has credited of an invoice in some documents.
+// split is deal.split, where what the vendor has dismissed was billed elsewhere too, up to what the month costs.
+func (w *world) split(d *deal, month day) (elsewhere, rest [2]float64) {
+	dismissed := 0.0
+	for _, v := range w.decided {
+		if v.dismissed && v.HeldFor == earlierMonth {
+			dismissed += sum([]document{v.document}, func(_ *document, l line) bool { return d.feeOf(month)(l) })
+		}
+	}
+	elsewhere, rest = d.split(month)
+	for i := range rest {
+		part := min(dismissed, rest[i])
+		elsewhere[i], rest[i] = elsewhere[i]+part, rest[i]-part
+	}
+	return elsewhere, rest
+}
+
+// byHand returns what the vendor has credited in some documents of the invoice with an id.
 func byHand(documents []document, invoice string) float64 {
 	return -sum(documents, func(v *document, l line) bool {
-		return v.Corrects == invoice && strings.HasPrefix(l.Description, goodwill)
+		return v.CorrectsID == invoice && strings.HasPrefix(l.Description, goodwill)
 	})
 }
 
-// decidedOn returns the held credits of an invoice that the vendor has dismissed, or else issued.
+// decidedOn returns the held credits of an invoice and its supplements that the vendor has dismissed, or else issued.
 func (w *world) decidedOn(invoice string, dismissed bool) (total float64) {
 	for _, d := range w.decided {
-		if d.HeldFor == heldCredit && d.Corrects == invoice && d.dismissed == dismissed {
+		if d.HeldFor == heldCredit && w.original(&d.document) == invoice && d.dismissed == dismissed {
 			total -= sum([]document{d.document}, func(_ *document, l line) bool { return l.License != "" })
 		}
 	}
@@ -95,7 +114,8 @@ func (w *world) settled() []document {
 func (w *world) undoDismissals() {
 	w.decided = slices.Clone(w.decided)
 	for i, d := range w.decided {
-		if d.HeldFor == heldCredit && byHand(w.documents, d.Corrects) < w.decidedOn(d.Corrects, true)-0.001 {
+		of, corrected := w.original(&d.document), withID(w.documents, d.CorrectsID)
+		if d.HeldFor == heldCredit && (byHand(w.documents, of) < w.decidedOn(of, true)-0.001 || corrected != nil && !corrected.valid()) {
 			w.decided[i].undone = true
 		}
 	}
@@ -110,14 +130,18 @@ func (w *world) judgeHolding(v *document, earlier []document) {
 	if v.Corrects == "" && v.Period < firstDay.month() && !w.named[v.Period] {
 		w.broken("M6, an earlier month is invoiced without the vendor's word", "%s", v)
 	}
-	given := byHand(earlier, v.Corrects)
-	if w.old || w.forgot || v.Corrects == "" || given == 0 || v.Total >= 0 || !slices.ContainsFunc(v.Lines, func(l line) bool { return l.Kind == "commit" }) ||
+	of := w.original(v)
+	given := byHand(earlier, of)
+	refunds := func(l line) bool { // a charge for one license makes up for no credit of another
+		return l.Kind == "commit" && sum([]document{*v}, func(_ *document, o line) bool { return o.License == l.License }) < -0.001
+	}
+	if w.old || w.forgot || v.Corrects == "" || given == 0 || !slices.ContainsFunc(v.Lines, refunds) ||
 		slices.ContainsFunc(w.decided, func(d decision) bool { return d.ID == v.ID }) {
 		return
 	}
-	waits := -sum(w.held(heldCredit), func(o *document, l line) bool { return o.Corrects == v.Corrects && l.License != "" })
+	waits := -sum(w.held(heldCredit), func(o *document, l line) bool { return w.original(o) == of && l.License != "" })
 	left := sum(w.documents, func(o *document, _ line) bool { return o.Number == v.Corrects || o.Corrects == v.Corrects })
-	if waits+w.decidedOn(v.Corrects, false)+w.decidedOn(v.Corrects, true) < given-0.001 && left > 0.001 {
+	if waits+w.decidedOn(of, false)+w.decidedOn(of, true) < given-0.001 && left > 0.001 {
 		w.broken("M6, a credit by hand is refunded again", "%s, after %.2f by hand; %.2f wait", v, given, waits)
 	}
 }
@@ -129,14 +153,51 @@ func (w *world) judgeHeldCredits() {
 	}
 	drafts := w.held(heldCredit)
 	for _, v := range drafts {
-		waits := -sum(drafts, func(o *document, l line) bool { return o.Corrects == v.Corrects && l.Kind == "commit" })
+		if w.forgot && withID(w.documents, v.CorrectsID) == nil { // it may be a lost supplement
+			continue
+		}
+		of := w.original(&v)
+		waits := -sum(drafts, func(o *document, l line) bool { return w.original(o) == of && l.Kind == "commit" })
 		kept := -sum(w.documents, func(o *document, l line) bool {
-			return o.Number == v.Corrects && strings.HasPrefix(l.Description, goodwill)
+			return o.ID == of && strings.HasPrefix(l.Description, goodwill)
 		})
-		if given := byHand(w.documents, v.Corrects) + kept; waits > given+0.001 {
+		if given := byHand(w.documents, of) + kept; waits > given+0.001 {
 			w.broken("M6, more is held than was credited by hand", "%s, after %.2f by hand", v, given)
 		}
 	}
+}
+
+// stoodIn reports whether a credit by hand has stood for a dismissed one, or for a fall in the fees of an invoice that is void.
+// A replacement then has the lower fee in its place.
+func (w *world) stoodIn(l line) bool {
+	return slices.ContainsFunc(w.documents, func(v document) bool {
+		at := slices.IndexFunc(v.Lines, func(own line) bool { return own.Description == l.Description })
+		of := w.original(&v)
+		return at >= 0 && v.State == "void" && (w.decidedOn(of, true) > 0 || w.fallInFees(of) > -v.Lines[at].Amount-0.001)
+	})
+}
+
+// fallInFees returns how much less the replacements of a void invoice bill in fees than it and its corrections did.
+func (w *world) fallInFees(invoice string) (total float64) {
+	fall := map[string]float64{}
+	family := slices.DeleteFunc(slices.Clone(w.documents), func(v document) bool {
+		return v.Voids != "" || w.original(&v) != invoice || slices.Contains(w.withdrawn, v.Number)
+	})
+	for _, v := range w.documents {
+		for _, l := range v.Lines {
+			switch {
+			case l.Kind != "commit" || v.Voids != "":
+			case withID(family, v.ID) != nil:
+				fall[l.License] += l.Amount
+			case v.Replaces == invoice && slices.ContainsFunc(family, func(o document) bool { return slices.ContainsFunc(o.Lines, l.meets) }):
+				fall[l.License] -= l.Amount
+			}
+		}
+	}
+	for _, amount := range fall {
+		total += max(0, amount)
+	}
+	return total
 }
 
 // cancelByHand has the vendor credit a license's latest invoice and end the license, before the next month's run.

@@ -19,6 +19,8 @@ type document struct {
 	Currency      string
 	Voids         string `json:"voids_number"`
 	Corrects      string `json:"corrects_number"`
+	CorrectsID    string `json:"corrects"` // also of a lost invoice whose number is in doubt
+	Replaces      string // an id
 	Period        day
 	Issued        day    `json:"issue_date"`
 	Account       string `json:"crm_account_id"`
@@ -48,6 +50,11 @@ type line struct {
 
 // valid reports whether a document is neither void nor the credit note of a void one.
 func (v *document) valid() bool { return v.State != "void" && v.Voids == "" }
+
+// meets reports whether two lines bill the same for some day.
+func (l line) meets(o line) bool {
+	return o.License == l.License && (o.Kind == "commit") == (l.Kind == "commit") && o.Start <= l.End && l.Start <= o.End
+}
 
 func (v document) String() string {
 	text := fmt.Sprintf("%s of %s for %s to %s (%s, %s %s): %.2f, %s %v%%", v.Number, v.Issued, v.Period.period(), v.Account,
@@ -80,6 +87,38 @@ func (w *world) document(number string) *document {
 		return &w.documents[at]
 	}
 	return nil
+}
+
+// original returns the id of the invoice that a document is or corrects, also by way of a supplement.
+func (w *world) original(v *document) string {
+	if of := withID(w.documents, v.CorrectsID); of != nil && of.CorrectsID != "" {
+		return of.CorrectsID
+	}
+	return cmp.Or(v.CorrectsID, v.ID)
+}
+
+func withID(documents []document, id string) *document {
+	if at := slices.IndexFunc(documents, func(v document) bool { return v.ID == id }); at >= 0 {
+		return &documents[at]
+	}
+	return nil
+}
+
+// gone returns the documents that restores have lost, whether they count or not.
+func (w *world) gone() []document {
+	return slices.DeleteFunc(slices.Collect(maps.Values(w.issued)), func(v document) bool {
+		return slices.ContainsFunc(w.documents[len(w.lost):], func(o document) bool { return o.Number == v.Number })
+	})
+}
+
+// unsure reports whether a line is of a deal or a chain whose sums are not judged.
+func (w *world) unsure(l line) bool {
+	for i := range w.deals {
+		if w.deals[i].product == l.Product {
+			return w.deals[i].unsure
+		}
+	}
+	return slices.ContainsFunc(w.chains, func(ch chain) bool { return ch.product == l.Product && ch.unsure })
 }
 
 // judgeDocuments reads all documents once they are delivered, and judges the new ones.
@@ -125,17 +164,23 @@ func (w *world) judgeSums(v *document) {
 // judgeCorrection judges a document by the earlier ones that the node has.
 func (w *world) judgeCorrection(v *document, earlier []document) {
 	of := w.document(cmp.Or(v.Voids, v.Corrects))
+	ofLost := v.CorrectsID != "" && withID(earlier, v.CorrectsID) == nil
 	for _, l := range v.Lines {
-		same := func(o line) bool {
-			return o.License == l.License && (o.Kind == "commit") == (l.Kind == "commit") && o.Start <= l.End && l.Start <= o.End
+		named := func(o document) bool { // an invoice stands for its supplements
+			return o.valid() && w.original(&o) == w.original(v) && slices.ContainsFunc(o.Lines, l.meets)
 		}
-		billed := sum(earlier, func(_ *document, o line) bool { return same(o) })
-		if v.Voids == "" && l.License != "" && billed > 0.001 && !w.beginsResold(l) && (of == nil || !of.valid() || !slices.ContainsFunc(of.Lines, same)) {
+		billed := sum(earlier, func(_ *document, o line) bool { return l.meets(o) })
+		if v.Voids == "" && l.License != "" && billed > 0.001 && !w.beginsResold(l) && !ofLost && (of == nil || !of.valid() || !slices.ContainsFunc(earlier, named)) {
 			w.broken("M4, a correction doesn't name its invoice", "%s changes %.2f that were billed for %s from %s", v, billed, l.Product, l.Start)
 		}
 	}
 	if of == nil {
-		w.judgeTax(v)
+		mirrors := func(o document) bool {
+			return o.Account == v.Account && o.Tax.Category == v.Tax.Category && o.Tax.Rate == v.Tax.Rate
+		}
+		if !ofLost || !w.forgot && !slices.ContainsFunc(w.gone(), mirrors) {
+			w.judgeTax(v)
+		}
 		return
 	}
 	if v.Seller != of.Seller || v.Buyer != of.Buyer || v.Tax.Category != of.Tax.Category || v.Tax.Rate != of.Tax.Rate {
@@ -144,9 +189,11 @@ func (w *world) judgeCorrection(v *document, earlier []document) {
 	if v.Voids != "" && (differ(v.Total, -of.Total) || differ(v.Gross, -of.Gross)) {
 		w.broken("M4, a void is not canceled in full", "%s voids %s", v, of)
 	}
-	corrections := slices.DeleteFunc(slices.Clone(w.documents[len(w.lost):]), func(o document) bool { return o.Corrects != of.Number })
+	supplements := slices.DeleteFunc(w.gone(), func(o document) bool { return o.Total < 0 })
+	corrections := slices.DeleteFunc(append(supplements, w.documents[len(w.lost):]...), func(o document) bool { return o.Corrects != of.Number })
 	credits := sum([]document{*of}, func(_ *document, l line) bool { return l.Kind == "commit" && l.Amount < 0 }) // of other licenses, beside its additions
-	if left := sum(append([]document{*of}, corrections...), func(*document, line) bool { return true }); left < min(credits, of.Total)-0.001 {
+	if left := sum(append([]document{*of}, corrections...), func(*document, line) bool { return true }); left < min(credits, of.Total)-0.001 &&
+		!(w.forgot && slices.ContainsFunc(of.Lines, w.unsure)) {
 		w.broken("M4, more is credited than was billed", "%.2f are left of %s", left, of)
 	}
 }
@@ -237,10 +284,7 @@ func (w *world) judgeMonth(view string, month day, currencies []figures, only *c
 			d.renew(month.nextMonth() + d.shift() - 1)
 			least, most := d.costs(month)
 			add(&earned, least, most)
-			elsewhere, _ := d.split(month)
-			if w.dismissed(d.feeOf(month)) {
-				elsewhere = [2]float64{least, most}
-			}
+			elsewhere, _ := w.split(&d, month)
 			invoiced := w.billed(&d, month) + sum(w.documents, func(v *document, l line) bool {
 				return v.Period == month && l.Product == d.product && l.Kind != "commit"
 			})
@@ -308,9 +352,9 @@ func (w *world) judgeEnd() {
 			continue
 		}
 		for month := day(0); month < w.today+400; month = month.nextMonth() {
-			_, rest := d.split(month)
+			_, rest := w.split(d, month)
 			least, most := rest[0], rest[1]
-			if w.customers[d.buyer].accepted == 0 || w.dismissed(d.feeOf(month)) {
+			if w.customers[d.buyer].accepted == 0 {
 				least, most = 0, 0
 			}
 			if billed := w.billed(d, month); billed > most+rounding {
@@ -350,15 +394,6 @@ func (w *world) judgeOwnLines(v *document) {
 			w.broken("M4, a replacement loses or repeats the vendor's lines", "%s of %s: %.2f", l.Description, v.Number, given)
 		}
 	}
-}
-
-// stoodIn reports whether a credit by hand has stood for a dismissed one. A replacement then has the lower fee in its place.
-func (w *world) stoodIn(l line) bool {
-	return slices.ContainsFunc(w.documents, func(v document) bool {
-		return w.decidedOn(v.Corrects, true) > 0 && slices.ContainsFunc(w.documents, func(o document) bool {
-			return (o.Number == v.Corrects || o.Corrects == v.Corrects) && slices.ContainsFunc(o.Lines, func(own line) bool { return own.Description == l.Description })
-		})
-	})
 }
 
 // dropped reports whether the vendor has voided a correction with this line.

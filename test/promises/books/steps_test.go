@@ -79,6 +79,7 @@ func (w *world) generate(d *deal) (l license) {
 		"product": object{"id": d.product, "name": d.product}, "contract": contract, "entitlement": d.written.entitlement(),
 	}, &l)
 	w.give("a license id", l.ID, opportunity)
+	d.replaced = slices.Concat(d.replaced, d.items)
 	d.license, d.items, d.delivered = l.ID, nil, w.today
 	d.add("license", w.today, d.since, 0)
 	return l
@@ -200,7 +201,8 @@ func (w *world) takeBack(d *deal, month day) {
 	}
 }
 
-// leave has a customer end its licenses or delete its tenant. It owes their terms, without the unused items that it can refuse.
+// leave has a customer end its licenses or delete its tenant. It owes their terms, without the unused items that it can refuse,
+// also of licenses that are over.
 func (w *world) leave(buyer int, deletes bool) {
 	c := &w.customers[buyer]
 	if c.accepted == 0 || c.left {
@@ -216,8 +218,13 @@ func (w *world) leave(buyer int, deletes bool) {
 		w.must(w.admin(c), "POST /vendors/tool-de/block", object{"end_licenses": true}, nil)
 	}
 	for i := range w.deals {
-		if d := &w.deals[i]; d.buyer == buyer && !d.over {
+		if d := &w.deals[i]; d.buyer == buyer {
 			d.lower(d.end+1, horizon-1, 0, math.Inf(1))
+			for _, it := range d.replaced {
+				if !it.needed && it.last >= w.today {
+					d.lower(it.first, d.since, 0, math.Inf(1))
+				}
+			}
 			for _, it := range d.items {
 				switch {
 				case it.needed || it.last < w.today:
@@ -227,7 +234,7 @@ func (w *world) leave(buyer int, deletes bool) {
 					d.lower(it.first, horizon-1, 0, math.Inf(1))
 				}
 			}
-			d.renews, d.over = d.renews && deletes && w.old, true
+			d.renews, d.over = d.renews && deletes && w.old && !d.over, true
 		}
 	}
 }

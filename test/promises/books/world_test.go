@@ -366,14 +366,16 @@ func (w *world) closeBooks() {
 	w.jump(last.nextMonth() + day(w.draftDays))
 	w.decideHeld(false, true)
 	w.look()
-	byItself := len(w.documents) // all, unless a void or a restore needs the vendor
+	byItself := len(w.documents) // all, unless a void, a restore or a gap needs the vendor
 	for month := day(0); month < w.today.month(); month = month.nextMonth() {
 		if month >= firstDay.month().plus(-1) || w.named[month] {
 			w.runMonth(month)
 		}
 	}
-	if w.look(); len(w.documents) > byItself && w.starts == 0 && !slices.ContainsFunc(w.documents, func(v document) bool { return !v.valid() }) {
-		w.broken("M4, the automatic run leaves something out", "%s", w.documents[byItself])
+	w.look()
+	complete := slices.IndexFunc(w.documents[byItself:], func(v document) bool { return len(v.Gaps) == 0 })
+	if complete >= 0 && w.starts == 0 && !slices.ContainsFunc(w.documents, func(v document) bool { return !v.valid() }) {
+		w.broken("M4, the automatic run leaves something out", "%s", w.documents[byItself+complete])
 	}
 	w.decideHeld(false, true)
 	w.look()
