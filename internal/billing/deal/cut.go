@@ -52,7 +52,7 @@ func (d *Draft) Shrink(l *directory.License, item *directory.Item, until int64, 
 	for i := range records {
 		adjusted[records[i].Adjusts] += records[i].Uses
 	}
-	grain, standing := uint8(license.ByHour), map[uint32]int64{}
+	grain, standing := license.ByHour, map[uint32]int64{}
 	if unit := l.Terms.Seats.Metering.Unit; unit == core.UnitPeakDay {
 		grain = license.ByDay
 	} else if unit == core.UnitPeakMonth {
