@@ -302,6 +302,9 @@ func (s *state) licenseSynced(c *LicenseSynced) *LicenseResult {
 		return s.licensed(l, false)
 	}
 	if l.Synced == 0 && !l.over() && s.hasOutlooks() {
+		if l.Refused > 0 { // it has waited until now, however long ago this attempt began
+			s.changeLicense(l, func() { l.Deal.AcceptedMillis = max(l.Deal.AcceptedMillis, s.meta.ClockMillis) })
+		}
 		s.endBridges(l)
 	}
 	s.changeLicense(l, func() {

@@ -111,6 +111,7 @@ func (m mains) successor(l, asking *License) *License {
 
 // beside follows the licenses that are in force one after the other from an add-on's end. It returns when they end, and the
 // last of them. If the add-on ends with a term of its license, next is that one's next term and length; otherwise own.
+// One that renews month by month takes no longer term.
 func (m mains) beside(addOn *License, own Renewal) (limit int64, last core.LicenseID, next Renewal) {
 	end := addOn.Terms.EndMillis
 	limit, next = end, own
@@ -119,9 +120,12 @@ func (m mains) beside(addOn *License, own Renewal) (limit int64, last core.Licen
 		if !l.countsFor(addOn) || l.firstDay() > limit || until <= limit {
 			continue
 		}
-		if limit == end && l.Terms.EndMillis != 0 && l.beginsTerm(end) && !addOn.monthByMonth() {
-			next = l.ownRenewal(end)
-			next.EndMillis = min(next.EndMillis, until)
+		if limit == end && l.Terms.EndMillis != 0 && l.beginsTerm(end) {
+			with := l.ownRenewal(end)
+			with.EndMillis = min(with.EndMillis, until)
+			if !addOn.monthByMonth() || l.monthByMonth() && with.EndMillis-end <= 31*millisPerDay {
+				next = with
+			}
 		}
 		if limit, last = until, l.ID; limit == never {
 			return never, "", next

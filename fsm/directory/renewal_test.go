@@ -74,6 +74,7 @@ func TestWhetherALicenseRenews(t *testing.T) {
 		"or is followed":                {"2025-03-01 2025-08-31 add-on; " + year + "; 2026-01-01 2026-01-31", "2026-01-31"},
 		"beside one without an end":     {"2025-03-01 2025-08-31 add-on; 2025-01-01 on", "2026-02-28"},
 		"month by month":                {"2025-12-01 2025-12-31 add-on again; " + year + " renews", "2026-01-31"},
+		"with a monthly license":        {"2025-12-01 2025-12-31 add-on again; 2025-12-01 2025-12-31 renews; 2026-01-20 2026-12-31", "2026-01-19"},
 		"sold for the last month":       {"2025-12-01 2025-12-31 add-on; " + year + " renews", "2026-12-31"},
 	} {
 		var p Product
@@ -147,6 +148,19 @@ func TestLateSuccessorEndsTheBridge(t *testing.T) {
 		s.reach("2027-01-01")
 		require.Equal(t, "provisioned until 2027-12-31", standing(next))
 	}
+}
+
+func TestLicenseThatDidNotFitCostsFromItsDelivery(t *testing.T) {
+	s, l := provisioned()
+	next := s.sold("2026-01-01 2026-12-31 waits")
+	provision := &ProvisionLicense{VendorID: l.VendorID, ID: next.ID, CRMAccount: next.Account()}
+	s.provisionLicense(provision)
+	s.licenseFailed(&LicenseFailed{ID: next.ID, Revision: next.Revision, Code: core.PlanLimitExceeded})
+	s.reach("2026-01-11")
+	require.Equal(t, core.OK, s.provisionLicense(provision).Code)
+	s.reach("2026-01-14")
+	require.Equal(t, "2026-01-14", day(s.synced(next).Deal.AcceptedMillis))
+	require.Equal(t, "provisioned until 2026-01-13", standing(l))
 }
 
 func TestSuccessorThatIsDeliveredInTimeKeepsItsDistance(t *testing.T) {

@@ -39,7 +39,8 @@ func Deadline(l *directory.License, item *directory.Item, now int64) int64 {
 // OpenItems returns what the customer can refuse at a time, the license itself first.
 func OpenItems(l *directory.License, at int64) (open []directory.Item) {
 	void := l.Deal.Annulled || l.Deal.CutMillis != 0
-	unseen := l.Synced == 0 && !l.IsOffer() && !l.Unfit
+	retried := l.Refused > 0 && delivered(l)
+	unseen := l.Synced == 0 && !l.IsOffer() && !l.Unfit && !retried
 	if void || unseen {
 		return nil
 	}

@@ -124,3 +124,13 @@ func TestRenewalIsAnnounced(t *testing.T) {
 		"not if it is turned off": {func(y *story) { y.set(stops).on("12-02") }, ""},
 	}.see(t, announce, renews)
 }
+
+func TestLicenseThatDidNotFitCanBeRefusedWhileItIsTriedAgain(t *testing.T) {
+	y := tell(t).on("01-05")
+	l := y.license()
+	l.Synced = 0
+	require.Empty(t, OpenItems(l, y.now), "the customer doesn't know of it yet")
+	l.Refused, l.Revision = 1, 2
+	_, open := OpenItem(l, string(core.ItemLicense), y.now)
+	require.True(t, open)
+}

@@ -73,6 +73,12 @@ func contractOf(l *directory.License, vendorName string) billing.ContractLine {
 	return c
 }
 
+// undelivered reports whether a license that was sent to its group costs nothing so far, because the group may yet refuse it, or
+// has done so and never got it afterwards.
+func undelivered(l *directory.License) bool {
+	return l.Synced == 0 || l.Refused > 0 && l.ProvisionedMillis == 0
+}
+
 // knownMillis returns since when a run can bill a license.
 func knownMillis(l *directory.License) int64 {
 	if l.Deal.OfferMillis != 0 || l.Deal.OfferTold { // it counts as accepted from a day that may lie ahead
@@ -143,7 +149,11 @@ func (r *reader) contracts(ctx context.Context, list directory.ListLicenses) (al
 				}
 				names[l.VendorID] = name
 			}
-			all = append(all, contractOf(l, name))
+			c := contractOf(l, name)
+			if undelivered(l) {
+				c.Annulled, c.Renews = true, false
+			}
+			all = append(all, c)
 		}
 		list.Cursor, more = page.Next, page.Next != ""
 	}

@@ -40,7 +40,7 @@ func ReadCommitments(ctx context.Context, s *shard.Shard, tenant core.TenantID, 
 	for i := range licenses {
 		l := &licenses[i]
 		l.Leave(now, now, s.Format())
-		if l.Revision > 0 {
+		if l.Revision > 0 && !undelivered(l) {
 			contracts = append(contracts, new(contractOf(l, "")))
 		}
 	}

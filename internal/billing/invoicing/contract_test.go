@@ -102,3 +102,26 @@ func TestSharesOfAnInvoice(t *testing.T) {
 		{LicenseID: "lic-2", Overage: true, First: m, Last: m, Of: m},
 	}, sharesOf(v))
 }
+
+func TestLicenseCostsNothingUntilItIsDelivered(t *testing.T) {
+	for name, c := range map[string]struct {
+		refused, synced  uint64
+		provisioned, fee int64
+	}{
+		"on its way":                      {},
+		"tried again":                     {refused: 1},
+		"ended by a deletion, never held": {refused: 1, synced: 2},
+		"delivered at last":               {refused: 1, synced: 2, provisioned: 1, fee: 1000_00},
+	} {
+		m := newMarket(t)
+		l := &m.licenses[3]
+		l.Revision, l.Refused, l.Synced, l.ProvisionedMillis = 2, c.refused, c.synced, c.provisioned
+		l.Terms.AutoRenew, l.Terms.EndMillis = true, april.First().UnixMillis()
+		contracts, err := newReader(m.Shard, anyReplica).contracts(t.Context(), directory.ListLicenses{VendorID: l.VendorID})
+		require.NoError(t, err)
+		fee, err := billing.CommitFeeTotal(&contracts[0], billing.Range{Start: march.First(), End: march.Last()})
+		require.NoError(t, err)
+		require.EqualValues(t, c.fee, fee, name)
+		require.Equal(t, c.fee > 0, contracts[0].Renews, name)
+	}
+}

@@ -99,6 +99,10 @@ func change(ctx context.Context, s *shard.Shard, of *directory.GetProduct, amend
 		}
 		var synced directory.LicenseResult
 		synced, written, err = finishLicense(ctx, s, r, written, nil, nil, directory.NoticeNowhere)
+		onItsWay := func(l directory.License) bool { return l.ID == id && l.Revision > 0 && l.Synced == 0 }
+		if err != nil && slices.ContainsFunc(d.Original, onItsWay) { // the change stands, even if the license has to wait
+			synced, written, err = awaitRoom(ctx, s, *r, written, err)
+		}
 		if id == of.ID {
 			changed.LicenseResult = synced
 		}

@@ -336,6 +336,27 @@ func TestLateRefusal(t *testing.T) {
 	require.Equal(t, []any{true, core.LicenseProvisioned}, []any{again.Replayed, again.License.Status})
 }
 
+func TestChangeOfALicenseOnItsWayStandsIfThePlanHasNoRoom(t *testing.T) {
+	t.Parallel()
+	c := shardtest.New(t)
+	c.Start(0, 1, 2)
+	ctx, s := t.Context(), c.Shards[0]
+	_, _, err := CreateVendor(ctx, s, CreateVendorRequest{ID: "vector-de", Name: "Vector", LicensePrefix: "vector"})
+	require.NoError(t, err)
+	_, err = CreateTenant(ctx, s, CreateTenantRequest{ID: "mercedes", Plan: "free"})
+	require.NoError(t, err)
+	g, _ := shardtest.Wish("mercedes", "cad")
+	generated, _, err := shard.DoDirectory(ctx, s, directory.OpLicenseGenerate, &g)
+	require.NoError(t, err)
+	l := &generated.License
+	amend := directory.AmendLicense{VendorID: l.VendorID, ID: l.ID, Fields: license.AmendOverageFee, Terms: l.Terms}
+	amend.Terms.OverageFeeMinor--
+	changed, _, err := AmendLicense(ctx, s, amend)
+	require.NoError(t, err)
+	require.True(t, changed.License.Unfit)
+	require.Equal(t, amend.Terms.OverageFeeMinor, changed.License.Terms.OverageFeeMinor)
+}
+
 // TestLicenseThatIsProvisionedLater checks that a license which was only generated is provisioned on
 // demand, once, and that only the contact named last is written to. Nothing remains of the notice
 // to another one, nor of that for a license that is revoked before.
