@@ -33,6 +33,9 @@ type sale struct {
 	over         bool
 	renewed      bool
 	tied         bool     // an add-on whose first term ended with its license
+	soldWith     bool     // an add-on that was sold to end with its license
+	forgone      bool     // it had yet to begin when its customer asked for the deletion that is under way
+	pausedEnd    day      // its end when it was last forgone
 	cut          bool     // it has lost days that were sold
 	oldEnd       day      // its end at the switch
 	said         *renewal // by the API, on its last day
@@ -75,6 +78,9 @@ func (s *sale) ownEnd() day {
 	next := s.end + 1
 	return next.on(s.months, next.keeps(s.start.time().Day())) + day(s.days) - 1
 }
+
+// monthByMonth reports whether its renewals last a month at most, and for an add-on whether one has been made.
+func (s *sale) monthByMonth() bool { return s.months <= 1 && s.days <= 31 && (!s.addOn || s.renewed) }
 
 // live returns the licenses that are delivered and not over, by their first day if they aren't add-ons.
 func (ch *chain) live() iter.Seq[*sale] {
@@ -144,7 +150,11 @@ func (ch *chain) addOnOutlook(s *sale) outlook {
 	default:
 		return outlook{against: []string{"no_license"}}
 	}
-	if with != nil && (s.tied || !s.renewed) {
+	follows := s.tied || !s.renewed
+	if s.monthByMonth() {
+		follows = host.monthByMonth()
+	}
+	if with != nil && follows {
 		return outlook{least: sameDay, most: sameDay}
 	}
 	last := host // of the licenses that follow each other without a gap
@@ -158,9 +168,11 @@ func (ch *chain) addOnOutlook(s *sale) outlook {
 		}
 	}
 	switch {
+	case with != nil && s.monthByMonth(): // it stays so
 	case s.tied: // it has lost its license, whose length it may have taken
 		o.least, o.most = s.end+1, max(o.most, last.end, last.ownEnd())
-	case (with != nil || host.start == s.end+1) && (s.months != 1 || !s.renewed): // it has come to end with a license, or before one
+	case s.soldWith && !s.renewed, // its license's end has moved
+		(with != nil || host.start == s.end+1) && (!s.monthByMonth() || host.monthByMonth()): // it has come to end with a license, or before one
 		o.least, o.most = min(o.least, sameDay), max(o.most, sameDay)
 	}
 	return o

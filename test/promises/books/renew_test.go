@@ -140,8 +140,14 @@ func (w *world) endNextTerms(ch *chain, shown map[*sale]license) bool {
 		default:
 			end = o.least
 		}
-		joins := s.addOn && ch.license(func(l *sale) bool { return l.start == s.end+1 && l.end == end }) != nil
+		joins := s.addOn && ch.license(func(l *sale) bool { return (l.start == s.end+1 || s.soldWith) && l.end == end }) != nil
 		ends[s], s.tied = end, s.tied || !s.renewed && (joins || ch.endsWith(s) != nil)
+	}
+	for s, end := range ends { // an add-on that renews with a license takes its length
+		with := ch.license(func(l *sale) bool { return ends[l] == end || l.start == first+1 && l.end == end })
+		if s.addOn && end != first && with != nil && (!s.monthByMonth() || with.monthByMonth()) {
+			s.months, s.days = with.months, with.days
+		}
 	}
 	for s, end := range ends {
 		if s.said, s.over = nil, end == s.end; !s.over {
@@ -169,7 +175,10 @@ func (w *world) judgeFees(v *document) {
 					if l.Amount > 0 && !s.cut && m.cycle.month() > v.Issued {
 						w.broken("M6, a fee is invoiced before its billing cycle", "%s, whose cycle begins on %s", v, m.cycle)
 					}
-					if v.Corrects != "" && !w.old && !s.cut && l.End > s.oldEnd {
+					if l.Amount > 0 && s.forgone {
+						w.broken("M3, a leaver is billed a license that hadn't begun", "%s", v)
+					}
+					if v.Corrects != "" && !w.old && !s.cut && l.End > max(s.oldEnd, s.pausedEnd) {
 						w.broken("M4, a renewal corrects an invoice", "%s", v)
 					}
 				}

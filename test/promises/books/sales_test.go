@@ -89,7 +89,7 @@ func (w *world) addOn(ch *chain, o order) {
 		if o.months != 0 {
 			end = w.today.after(o.months) - 1
 		}
-		w.addSale(ch, o, sale{addOn: true, fee: 333.33, seats: 2, start: w.today, end: end})
+		w.addSale(ch, o, sale{addOn: true, fee: 333.33, seats: 2, start: w.today, end: end, soldWith: end == l.end})
 	}
 }
 
@@ -107,6 +107,10 @@ func (w *world) succeed(ch *chain, o order) {
 func (w *world) upgradePlan() {
 	c := &w.customers[regular]
 	if w.old || c.left || !slices.ContainsFunc(w.chains, func(ch chain) bool { s := w.upcoming(&ch); return s != nil && s.waits }) {
+		return
+	}
+	renewsUnseen := func(s sale) bool { return s.waits && !s.over && s.end <= w.today }
+	if slices.ContainsFunc(w.chains, func(ch chain) bool { return slices.ContainsFunc(ch.sales, renewsUnseen) }) {
 		return
 	}
 	w.pass(w.today + 1)
@@ -216,13 +220,13 @@ func (w *world) nearlyLeave(ch *chain, days day) {
 	c, end := &w.customers[regular], w.nextEnd(ch)
 	w.pass(end - 5)
 	w.must(w.owner(c), "POST /deletion", object{"tenant_id": c.id}, nil)
-	c.leaving = true
+	w.setLeaving(true)
 	w.pass(end + days)
 	for i := range w.chains {
 		w.judgeChain(&w.chains[i])
 	}
 	w.must(w.owner(c), "DELETE /deletion", nil, nil)
-	c.leaving = false
+	w.setLeaving(false)
 	for i := range w.chains {
 		for s := range w.chains[i].live() {
 			if s.said = nil; s.end < w.today && s.flag { // it may be shown as expired until it has renewed
@@ -231,6 +235,19 @@ func (w *world) nearlyLeave(ch *chain, days day) {
 		}
 	}
 	w.jump(w.today)
+}
+
+// setLeaving notes that the regular customer's deletion begins or ends.
+func (w *world) setLeaving(on bool) {
+	w.customers[regular].leaving = on
+	for _, ch := range w.chains {
+		for i := range ch.sales {
+			s := &ch.sales[i]
+			if s.forgone = on && (s.forgone || s.start > w.today); s.forgone {
+				s.pausedEnd = s.end
+			}
+		}
+	}
 }
 
 // awaitRenewal waits for the renewal that a deletion has stopped.
@@ -251,7 +268,7 @@ func (w *world) leaveChains(ch *chain, deletes bool) {
 		w.pass(w.nextEnd(ch) - 5)
 	}
 	w.leave(regular, deletes)
-	w.customers[regular].leaving = deletes
+	w.setLeaving(deletes)
 	for _, ch := range w.chains {
 		for i := range ch.sales {
 			s := &ch.sales[i]
