@@ -133,7 +133,7 @@ func (d *Draft) Alternatives(l *directory.License) (all []*directory.License) {
 func (d *Draft) Needed(l *directory.License, item *directory.Item, use Use) bool {
 	others, had := d.Alternatives(l), &item.Before
 	addsSeats := fieldsOf(l, item)&seatsAndFee != 0
-	addsDays := (item.Kind == core.ItemEnd || isLateRenewal(item)) && had.EndMillis != 0 && !had.AutoRenew
+	addsDays := (item.Kind == core.ItemEnd || isLateRenewal(item)) && had.EndMillis != 0 && !(had.AutoRenew && l.Terms.AutoRenew)
 	anyUseCounts := ofEarlierRelease(item) && item.Kind != core.ItemSeats
 	return slices.ContainsFunc(use[l.ID], func(hour license.SeriesPoint) bool {
 		start, _ := license.PeriodBounds(license.ByHour, hour.Period)

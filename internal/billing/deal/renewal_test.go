@@ -137,3 +137,15 @@ func TestAddOnsRenewalCanBeRefusedWithItsLicense(t *testing.T) {
 		return names
 	})
 }
+
+func TestExtensionIsNeededOnceNoRenewalWouldGiveItsDays(t *testing.T) {
+	y := tell(t, renews).on("12-01").end("2029-01-01").on("2028-01-20")
+	needed := func() bool {
+		item, _ := OpenItem(y.license(), "end-2028-01-01", y.now)
+		hour := license.SeriesPoint{Period: license.PeriodAt(license.ByHour, y.now), PeakInUse: 1}
+		return y.draft(y.licenses).Needed(y.license(), &item, Use{y.id: {hour}})
+	}
+	require.False(t, needed())
+	y.refuse("renewal", false)
+	require.True(t, needed())
+}
