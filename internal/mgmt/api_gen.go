@@ -648,7 +648,7 @@ type LicenseChangeContract struct {
 	BillingCycle OptionalBillingCycle `json:"billing_cycle,omitzero"`
 	CycleStart   CycleStart           `json:"cycle_start,omitzero"`
 	EndDate      *string              `json:"end_date,omitzero"`
-	Renewal      map[string]any       `json:"renewal,omitzero"`
+	Renewal      RepeatedRenewal      `json:"renewal,omitzero"`
 	StartDate    *string              `json:"start_date,omitzero"`
 }
 
@@ -860,7 +860,7 @@ type NewLicenseContract struct {
 	BillingCycle OptionalBillingCycle `json:"billing_cycle,omitzero"`
 	CycleStart   CycleStart           `json:"cycle_start,omitzero"`
 	EndDate      *string              `json:"end_date"`
-	Renewal      map[string]any       `json:"renewal,omitzero"`
+	Renewal      RepeatedRenewal      `json:"renewal,omitzero"`
 	StartDate    string               `json:"start_date"`
 }
 
@@ -1469,6 +1469,9 @@ type RegionRename struct {
 	From string `json:"from"`
 	To   string `json:"to"`
 }
+
+// RepeatedRenewal defines model for RepeatedRenewal.
+type RepeatedRenewal map[string]any
 
 // ReplacedTerms defines model for ReplacedTerms.
 type ReplacedTerms struct {

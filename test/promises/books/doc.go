@@ -34,11 +34,14 @@
 //   - What an add-on's renewal is said to be while a license ends before it, and which of several reasons is given against a renewal.
 //   - Whether a leaver owes a deal's unused renewal in its first 30 days: a clock that jumps makes announcements late.
 //   - Which term a line is for, if a license has both ended early and renewed. If its months begin on its own day, only its sum is judged.
+//   - Whether an add-on first renews for its own length or to its license's end, if it was sold to end with that and the end has moved.
+//   - Whether a term that a deletion had made free is billed anew as a correction.
 //   - What a chain's coming renewal adds to the costs of the running month.
 //   - Whether a correction names an invoice or one of its supplements, which have the same tax and parties.
 //   - Whether a credit is held if the rest refunds all that is left of its invoice, and whether a replacement keeps a credit by hand that
 //     has stood for a dismissed one, or that its lower fees make up for. A replacement may keep the tax rate of a fee that was billed in advance.
 //
+// Nobody gets a larger plan once a waiting successor has reached its last day.
 // No change follows an extension on its day, and no sale the end of a chain's license. Only drafts of fees are dismissed.
 // What was dismissed of a month is never refunded, and a rise above it is invoiced.
 //
