@@ -54,8 +54,6 @@ type Demo struct {
 	Log   *slog.Logger
 	// Customer and Vendor own the two accounts of the plain demo. The other owners get the same passwords.
 	Customer, Vendor Owner
-	// LicenseID is that of the plain demo.
-	LicenseID string
 
 	client http.Client
 	links  *http.Server
@@ -108,10 +106,13 @@ func (d *Demo) everyCrew(do func(*crew) error) error {
 	return all.Wait()
 }
 
-// payInvoices records that the invoices so far are paid.
+// payInvoices records that the invoices so far are paid, the operator's too.
 func (d *Demo) payInvoices(ctx context.Context) error {
+	sellers := []*session{d.asOperator(ctx)}
 	for _, v := range vendors {
-		s := d.asVendor(ctx, v.id)
+		sellers = append(sellers, d.asVendor(ctx, v.id))
+	}
+	for _, s := range sellers {
 		var invoices struct {
 			Items []struct {
 				ID     string `json:"invoice_id"`

@@ -57,9 +57,10 @@ func (d *Demo) putOwners(ctx context.Context) error {
 	})
 }
 
+// invoiceSettings allow more than a month to pay: payInvoices comes an hour after the next turn of the month.
 func invoiceSettings(seller company, prefix string) object {
 	return object{
-		"seller": seller.party(), "iban": "DE89370400440532013000", "tax_rate": 19, "payment_days": 30, "number_prefix": prefix,
+		"seller": seller.party(), "iban": "DE89370400440532013000", "tax_rate": 19, "payment_days": 45, "number_prefix": prefix,
 		"note": "Demo data. Do not pay this invoice.",
 	}
 }
@@ -83,8 +84,6 @@ func (d *Demo) setUpVendors(ctx context.Context) error {
 			s.do("POST /products", object{"product_id": p.id, "name": p.name}, nil)
 			if i > 0 {
 				s.do("POST /licenses/generate", d.order(sale), nil)
-			} else if until := d.billedUntil(); until.Month() != time.December { // that contract begins with the year
-				s.do("PATCH /licenses/"+d.LicenseID, object{"contract": object{"billed_until": until.Format(time.DateOnly)}}, nil)
 			}
 			s.do("PUT /contacts/"+sale.customer, object{"name": "Purchasing", "email": address("purchasing", sale.customer)}, nil)
 		}

@@ -85,7 +85,6 @@ func (d *devCluster) runLive(ctx context.Context, plain *cmdutil.ReadyDemo) erro
 	l := d.live
 	l.Customer = demo.Owner{Email: plain.AdminEmail, Password: plain.AdminPassword}
 	l.Vendor = demo.Owner{Email: plain.VendorEmail, Password: plain.VendorPassword}
-	l.LicenseID = plain.LicenseID
 	host, port, err := cmdutil.SplitAddress(d.cfg.http)
 	if err != nil {
 		return err

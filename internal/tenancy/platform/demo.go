@@ -3,6 +3,7 @@ package platform
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/cloudlicenses/cloudlicenses/fsm/directory"
 	"github.com/cloudlicenses/cloudlicenses/fsm/license"
@@ -78,6 +79,7 @@ func Provision(ctx context.Context, s *shard.Shard, req ProvisionRequest) (Provi
 }
 
 // generated returns the tenant's license of a product, and generates it if there is none.
+// The months before this one count as billed by other means.
 func generated(ctx context.Context, s *shard.Shard, tenant *directory.Tenant, req *ProvisionRequest, spec *LicenseSpec) (core.LicenseID, error) {
 	list := &directory.ListLicenses{VendorID: req.VendorID, TenantID: tenant.ID, ProductID: spec.ProductID, Limit: core.MaxListLimit}
 	there, _, err := shard.ReadDirectory(ctx, s, directory.QueryLicenses, list, shard.ReadOptions{Linearizable: true})
@@ -94,11 +96,15 @@ func generated(ctx context.Context, s *shard.Shard, tenant *directory.Tenant, re
 			return l.ID, nil
 		}
 	}
-	l := spec.license(0, req.VendorID, "", spec.start(s.Now()))
+	now := s.Now().UTC()
+	l := spec.license(0, req.VendorID, "", spec.start(now))
+	terms := license.Contract{Terms: l.Terms, Cycle: core.BillingMonthly}
+	if month := time.Date(now.Year(), now.Month(), 1, 0, 0, 0, 0, time.UTC).UnixMilli(); month > terms.StartMillis {
+		terms.BilledMillis = month // or each month since the start would wait as a draft
+	}
 	result, _, err := GenerateLicense(ctx, s, directory.GenerateLicense{
 		VendorID: req.VendorID, OpportunityID: opportunity, ProductID: spec.ProductID, ProductName: l.ProductName,
-		CRMAccount: req.CRMAccount, Company: tenant.Company, TenantID: tenant.ID, AutoProvision: true,
-		Terms: license.Contract{Terms: l.Terms, Cycle: core.BillingMonthly},
+		CRMAccount: req.CRMAccount, Company: tenant.Company, TenantID: tenant.ID, AutoProvision: true, Terms: terms,
 	}, license.Notice{})
 	return result.License.ID, err
 }

@@ -101,6 +101,7 @@ func TestClusterProvisions(t *testing.T) {
 		require.NotEqual(t, first.APIKey, other.APIKey)
 		require.Equal(t, core.LicenseID(fmt.Sprintf("lic-vector-mercedes-%d-001", time.Now().UTC().Year())), first.LicenseIDs[0])
 		l, year := c.Licenses(DemoProduct)[0], time.Date(time.Now().UTC().Year(), time.January, 1, 0, 0, 0, 0, time.UTC)
+		l.Terms.BilledMillis = 0 // depends on the month: TestDemoLeavesNoEarlierMonths
 		require.Equal(t, []any{"ACC-98765", "Mercedes-Benz AG", "DaVinci Configurator SE", license.Contract{Cycle: "monthly",
 			Constraint: ">=8.0.0", Total: 20, CommitQty: 5, MaxOverage: 15, CommitFeeMinor: 5000_00, OverageFeeMinor: 500_00, Currency: "EUR", StartMillis: year.UnixMilli()}}, []any{l.CRMAccount, l.Company, l.ProductName, l.Terms})
 		require.Equal(t, DemoTenant, first.TenantID)
