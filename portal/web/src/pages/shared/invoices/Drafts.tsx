@@ -11,6 +11,7 @@ import { DataTable, type BulkAction, type Column } from '../../../parts/DataTabl
 import { StatusBadge } from '../../../parts/StatusBadge';
 import { invoicesText as text } from '../../../text/invoices';
 import { columns as c } from './columns';
+import { periodOf } from './covered';
 import { issuing, pathTo, undecided, undecidedFor, useInvoiceSettings, type Invoice } from './data';
 import { gapsOf } from './Gaps';
 
@@ -21,18 +22,33 @@ function completeness(i: Invoice): string {
   return i.gaps.length === 0 ? text.complete : text.incomplete;
 }
 
+function Status({ draft }: { draft: Invoice }) {
+  return <StatusBadge status="gaps" mood={draft.gaps.length === 0 && undecidedFor(draft) === undefined ? 'good' : 'warn'} label={completeness(draft)} />;
+}
+
 function Completeness({ draft }: { draft: Invoice }) {
   const lacks = gapsOf(draft).map((gap) => text.gaps[gap]).join(' · ');
   return (
     <>
-      <StatusBadge status="gaps" mood={draft.gaps.length === 0 && undecidedFor(draft) === undefined ? 'good' : 'warn'} label={completeness(draft)} />
+      <Status draft={draft} />
       <Text size="xs" c="dimmed" maw={360} style={{ whiteSpace: 'normal' }}>{lacks}</Text>
     </>
   );
 }
 
+/** On a phone, the days and the status tell a customer's drafts apart. */
+function Customer({ draft }: { draft: Invoice }) {
+  return (
+    <>
+      <Anchor component={Link} to={pathTo('drafts', draft.invoice_id)} inherit fw={500}>{draft.buyer.name}</Anchor>
+      <Text size="xs" c="dimmed" hiddenFrom="sm" style={{ whiteSpace: 'normal' }}>{periodOf(draft)}</Text>
+      <Text size="xs" component="div" hiddenFrom="sm"><Status draft={draft} /></Text>
+    </>
+  );
+}
+
 const columns: readonly Column<Invoice>[] = [
-  { ...c.customer, wide: false, render: (i) => <Anchor component={Link} to={pathTo('drafts', i.invoice_id)} inherit fw={500}>{i.buyer.name}</Anchor> },
+  { ...c.customer, wide: false, render: (i) => <Customer draft={i} /> },
   c.period,
   { ...c.date, title: text.issueDate },
   c.order,
@@ -75,7 +91,7 @@ function Undecided({ why, monthsLeft, manages }: { why: Why; monthsLeft: number;
   const dismiss = useWrite(() => api.POST(issuing('/drafts/dismiss'), { params: { query: { held_for: why } } }), { stale, done: text.dismissedAll, failed: 'self', onSuccess: close });
   return (
     <Group className="card no-print" justify="space-between" p="sm" px="md" gap="xs" role="group" aria-label={words.status}>
-      <Text size="sm" maw={640}>{words.text} {monthsLeft > 0 && text.monthsLeft(monthsLeft)}</Text>
+      <Text size="sm" maw={640}><Text span inherit fw={600}>{words.status}.</Text> {words.text} {monthsLeft > 0 && text.monthsLeft(monthsLeft)}</Text>
       {manages && (
         <Group gap="xs">
           <Button variant="default" size="xs" onClick={() => setOpen('issue')}>{text.issueAll}</Button>
