@@ -9,6 +9,7 @@ import { openBrowser, openPage, shoot } from './browser';
 import { Cluster, until } from './cluster';
 import { exportAs } from './steps';
 import { Tutorial } from './tutorial';
+import { asVendor } from './vendor-data';
 
 // What a visitor sees after `make run`.
 
@@ -74,6 +75,13 @@ test.each([
   expect(empty).toEqual([]);
   noErrors();
   await context.close();
+});
+
+test('no draft waits for the vendor, and no invoice is overdue', async () => {
+  for (const path of ['drafts', 'invoices?payment_state=overdue']) {
+    expect((await asVendor(cluster, 'GET', `/api/v1/billing/${path}`)).json(), path).toMatchObject({ items: [] });
+    expect((await cluster.admin('GET', `/v1/billing/${path}`)).json(), path).toMatchObject({ items: [] });
+  }
 });
 
 test('a product’s tables share one Export', async () => {

@@ -1,7 +1,7 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { enter, go, openBrowser, openPage } from './browser';
+import { enter, go, openBrowser, openPage, phone } from './browser';
 import { Cluster } from './cluster';
 import { asVendor } from './vendor-data';
 
@@ -9,9 +9,10 @@ let cluster: Cluster;
 let browser: Browser;
 
 const year = new Date().getUTCFullYear();
+const today = new Date(Date.UTC(year, 0, 4, 12));
 
 beforeAll(async () => {
-  cluster = await Cluster.start({ at: new Date(Date.UTC(year, 0, 4, 12)) });
+  cluster = await Cluster.start({ at: today });
   browser = await openBrowser();
 });
 
@@ -44,6 +45,7 @@ test('a new vendor finds its first invoice held, and it is issued once it has th
   expect(sold.status, sold.body).toBe(201);
 
   const { context, page, noErrors } = await openPage(browser);
+  await context.clock.setSystemTime(today); // the page offers the month before its own
   await enter(page, cluster, 'vendor', '/billing/invoices');
   await page.getByRole('button', { name: 'Create invoices' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Create invoices' }).click();
@@ -75,6 +77,8 @@ test('months from before the vendor joined wait on Home until it dismisses them'
   await enter(page, cluster, 'vendor', '/');
   await page.getByText('2 months from before you joined can be invoiced or dismissed').waitFor();
   await page.getByRole('link', { name: 'Review' }).click();
+  await page.setViewportSize(phone);
+  for (const month of ['November', 'December']) await page.getByRole('cell', { name: `Falke AG ${month} ${year - 1} Before you joined` }).waitFor();
   await page.getByRole('button', { name: 'Dismiss all…' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Dismiss' }).click();
   await page.getByRole('region', { name: 'Drafts', exact: true }).waitFor({ state: 'detached' });

@@ -25,7 +25,7 @@ function iso(date: Date): string {
 beforeAll(async () => {
   cluster = await Cluster.start({ at: day(-10) });
   browser = await openBrowser();
-  await makeCustomers(cluster, day(-10).getUTCFullYear());
+  await makeCustomers(cluster, day(-10));
   const { demo } = cluster.ready;
   await checkOut(cluster, demo.tenant_id, demo.api_key, demo.product_id, people(7));
   // Nothing is left of the demo's details.
@@ -126,7 +126,7 @@ test('a vendor completes a draft, corrects it and issues it', async () => {
   await look(page);
 
   await page.goto(cluster.url('vendors', '/billing/invoices'));
-  await drafts.getByRole('row').filter({ hasText: 'Tesla Inc' }).getByText('Waits for details', { exact: true }).waitFor();
+  await drafts.getByRole('row').filter({ hasText: 'Tesla Inc' }).getByText('Waits for details', { exact: true }).filter({ visible: true }).waitFor();
   await axe(page);
   await drafts.getByRole('link', { name: 'Tesla Inc' }).click();
   await gaps.getByRole('link', { name: 'The exchange rate for VAT in your national currency' }).click();

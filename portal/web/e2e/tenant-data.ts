@@ -1,6 +1,7 @@
 import { expect } from 'vitest';
 
 import { until, type Cluster, type Reply } from './cluster';
+import { lastMonth } from './vendor-data';
 
 // What customers' tests do beside the browser: applications check out with
 // keys, and the API says what is there.
@@ -84,7 +85,7 @@ export async function makeLicenses(cluster: Cluster): Promise<void> {
         customer: { crm_account_id: 'ACC-98765', name: 'Mercedes-Benz AG', tenant_id: demo.tenant_id },
         product: { id: m.product, name: m.name },
         entitlement: { total_licenses: m.total, commit_qty: m.commit, max_overage: m.overage, pricing: { commit_fee_monthly: m.fee, overage_per_use: m.use, currency: 'EUR' } },
-        contract: { start_date: '2026-01-01', end_date: '2099-12-31' },
+        contract: { start_date: '2026-01-01', end_date: '2099-12-31', billed_until: lastMonth().toISOString().slice(0, 10) },
       },
     });
     expect(made.status, made.body).toBe(201);

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { axe, bePatient, enter, fits, openBrowser, openPage, phone } from './browser';
 import { Cluster } from './cluster';
 import { checkout, makeLicenses, ownerToken, read } from './tenant-data';
-import { asVendor } from './vendor-data';
+import { asVendor, lastMonth } from './vendor-data';
 
 let cluster: Cluster;
 let browser: Browser;
@@ -18,7 +18,7 @@ beforeAll(async () => {
     customer: { crm_account_id: 'ACC-98765', name: 'Mercedes-Benz AG', tenant_id: cluster.ready.demo.tenant_id },
     product: { id: 'preevision', name: 'PREEvision' },
     entitlement: { total_licenses: 4, commit_qty: 4, max_overage: 0, pricing: { commit_fee_monthly: 900_000, overage_per_use: 0, currency: 'JPY' } },
-    contract: { start_date: '2026-01-01', end_date: ends },
+    contract: { start_date: '2026-01-01', end_date: ends, billed_until: lastMonth().toISOString().slice(0, 10) },
     auto_provision: true,
   });
   expect(made.status, made.body).toBe(201);

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { axe, enter, fits, go, openBrowser, openPage, phone } from './browser';
 import { Cluster } from './cluster';
 import { readExport } from './steps';
-import { asVendor, checkOut, lastMonthsYear, licenseLastMonth, makeCustomers, people, type Customer } from './vendor-data';
+import { asVendor, checkOut, lastMonth, licenseLastMonth, makeCustomers, people, type Customer } from './vendor-data';
 
 let cluster: Cluster;
 let browser: Browser;
@@ -13,7 +13,7 @@ let customers: Customer[];
 beforeAll(async () => {
   cluster = await Cluster.start();
   browser = await openBrowser();
-  customers = await makeCustomers(cluster, lastMonthsYear());
+  customers = await makeCustomers(cluster, lastMonth());
   await licenseLastMonth(cluster);
   const { demo } = cluster.ready;
   await checkOut(cluster, demo.tenant_id, demo.api_key, demo.product_id, people(21)); // one too many

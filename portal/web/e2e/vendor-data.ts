@@ -40,17 +40,25 @@ export function people(count: number): string[] {
   return Array.from({ length: count }, (_, i) => `user-${i + 1}`);
 }
 
-/** The year of the month before this one. Contracts that begin with it have a month to invoice, in January too. */
-export function lastMonthsYear(): number {
+/** The last day of the month before this one. */
+export function lastMonth(): Date {
   const now = new Date();
-  return now.getUTCFullYear() - (now.getUTCMonth() === 0 ? 1 : 0);
+  return new Date(Date.UTC(now.getUTCFullYear(), now.getUTCMonth(), 0));
 }
 
-/** The demo's license begins with this year. In January, this adds one like it for the month before. */
+/** The `billed_until` of a contract that begins with a day's year, and is invoiced here from that day's month on. */
+function billedBefore(day: Date): string | null {
+  return day.getUTCMonth() === 0 ? null : new Date(Date.UTC(day.getUTCFullYear(), day.getUTCMonth(), 0)).toISOString().slice(0, 10);
+}
+
+/** The demo's license is billed up to this month. This leaves the month before to invoice: in January, by a license like it. */
 export async function licenseLastMonth(cluster: Cluster): Promise<void> {
-  const year = lastMonthsYear();
-  if (year === new Date().getUTCFullYear()) return;
+  const year = lastMonth().getUTCFullYear();
   const { demo } = cluster.ready;
+  if (year === new Date().getUTCFullYear()) {
+    must(await asVendor(cluster, 'PATCH', `/api/v1/licenses/${demo.license_id}`, { contract: { billed_until: billedBefore(lastMonth()) } }), 200);
+    return;
+  }
   must(await asVendor(cluster, 'POST', '/api/v1/licenses/generate', {
     crm_opportunity_id: 'SF-last-year',
     customer: { crm_account_id: 'ACC-98765', name: 'Mercedes-Benz AG', tenant_id: demo.tenant_id },
@@ -60,8 +68,10 @@ export async function licenseLastMonth(cluster: Cluster): Promise<void> {
   }), 201);
 }
 
-/** Other customers of the demo's vendor, so that lists have something to tell. */
-export async function makeCustomers(cluster: Cluster, year = new Date().getUTCFullYear()): Promise<Customer[]> {
+/** Other customers of the demo's vendor, so that lists have something to tell. Their contracts are for the year of `from`, and invoiced from its month on. */
+export async function makeCustomers(cluster: Cluster, from = new Date()): Promise<Customer[]> {
+  const year = from.getUTCFullYear();
+  const contract = { start_date: `${year}-01-01`, end_date: `${year}-12-31`, billed_until: billedBefore(from) };
   const made: Customer[] = [];
   for (const c of customers) {
     await asVendor(cluster, 'POST', '/api/v1/products', { product_id: c.product, name: c.name, version: '>=8.0.0' });
@@ -72,7 +82,7 @@ export async function makeCustomers(cluster: Cluster, year = new Date().getUTCFu
       customer: { crm_account_id: c.crm, name: c.company, tenant_id: c.tenant },
       product: { id: c.product, name: c.name },
       entitlement: { total_licenses: c.total, commit_qty: c.commit, max_overage: c.overage, pricing: { commit_fee_monthly: c.fee, overage_per_use: c.use, currency: c.currency } },
-      contract: { start_date: `${year}-01-01`, end_date: `${year}-12-31`, auto_renew: true },
+      contract: { ...contract, auto_renew: true },
     }), 201);
     const statuses = await checkOut(cluster, c.tenant, key, c.product, people(c.checkouts));
     if (statuses.some((s) => s !== 201)) throw new Error(`checkouts of ${c.tenant}: ${statuses.join(' ')}`);
@@ -84,7 +94,7 @@ export async function makeCustomers(cluster: Cluster, year = new Date().getUTCFu
     customer: { crm_account_id: 'ACC-55001', name: 'Polestar AB', tenant_id: 'polestar' },
     product: { id: 'canoe', name: 'CANoe' },
     entitlement: { total_licenses: 5, commit_qty: 5, max_overage: 0, pricing: { commit_fee_monthly: 1500, overage_per_use: 0, currency: 'EUR' } },
-    contract: { start_date: `${year}-01-01`, end_date: `${year}-12-31` },
+    contract,
   }), 201);
   return made;
 }

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { axe, enter, go, openBrowser, openPage } from './browser';
 import { Cluster, until } from './cluster';
 import { mailTo, welcomeLink } from './mail';
-import { asVendor, lastMonthsYear, makeCustomers } from './vendor-data';
+import { asVendor, lastMonth, makeCustomers } from './vendor-data';
 
 let cluster: Cluster;
 let browser: Browser;
@@ -15,7 +15,7 @@ let browser: Browser;
 beforeAll(async () => {
   cluster = await Cluster.start();
   browser = await openBrowser();
-  await makeCustomers(cluster, lastMonthsYear());
+  await makeCustomers(cluster, lastMonth());
 });
 
 afterAll(async () => {
