@@ -152,8 +152,8 @@ const shortTerm = 28
 // endTerm renews a license for one term, or expires it. So terms that are long past end in the order of their days.
 func (s *state) endTerm(l *License) {
 	end, now := l.Terms.EndMillis, s.meta.ClockMillis
-	after, short := end, l.TermMonths == 0 && l.TermDays < shortTerm
-	if short {
+	after := end
+	if l.TermMonths == 0 && l.TermDays < shortTerm {
 		after = now
 	}
 	outlook, next := s.licenses.beside(l).mains().outlook(l, s.leaves(l.TenantID), after)
@@ -163,7 +163,7 @@ func (s *state) endTerm(l *License) {
 		return
 	}
 	s.changeLicense(l, func() {
-		if !short || next.TermMonths > 0 {
+		if next.TermMonths > 0 || next.TermDays >= shortTerm {
 			l.BeginCycle(end)
 		}
 		if s.renew(l, next); next.EndMillis > now { // or else the next step tells

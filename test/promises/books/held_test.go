@@ -85,7 +85,8 @@ func (w *world) split(d *deal, month day) (elsewhere, rest [2]float64) {
 // byHand returns what the vendor has credited in some documents of the invoice with an id.
 func byHand(documents []document, invoice string) float64 {
 	return -sum(documents, func(v *document, l line) bool {
-		return v.CorrectsID == invoice && strings.HasPrefix(l.Description, goodwill)
+		discount := slices.ContainsFunc(v.Lines, func(o line) bool { return o.License != "" }) // on a supplement's draft
+		return v.CorrectsID == invoice && strings.HasPrefix(l.Description, goodwill) && !discount
 	})
 }
 

@@ -152,7 +152,7 @@ func (w *world) endNextTerms(ch *chain, shown map[*sale]license) bool {
 	for s, end := range ends {
 		if s.said, s.over = nil, end == s.end; !s.over {
 			w.say("%s renews until %s", s.id, end)
-			if s.end, s.renewed = end, true; !w.old {
+			if s.end, s.renewed = end, true; !w.old && (s.months > 0 || s.days >= 28) {
 				s.cycles = append(slices.Clip(s.cycles), first+1)
 			}
 		}
