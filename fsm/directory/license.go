@@ -302,6 +302,10 @@ func (s *state) licenseSynced(c *LicenseSynced) *LicenseResult {
 		return s.licensed(l, false)
 	}
 	if l.Synced == 0 && !l.over() && s.hasOutlooks() {
+		if l.Refused > 0 && !lastsUntil(&l.Terms, s.meta.ClockMillis) { // it fits only because it has ended, and must end no other
+			s.licenseFailed(&LicenseFailed{ID: l.ID, Revision: c.Revision, Code: core.PlanLimitExceeded})
+			return s.licensed(l, false)
+		}
 		if l.Refused > 0 { // it has waited until now, however long ago this attempt began
 			s.changeLicense(l, func() { l.Deal.AcceptedMillis = max(l.Deal.AcceptedMillis, s.meta.ClockMillis) })
 		}

@@ -163,6 +163,18 @@ func TestLicenseThatDidNotFitCostsFromItsDelivery(t *testing.T) {
 	require.Equal(t, "provisioned until 2026-01-13", standing(l))
 }
 
+func TestSuccessorThatHasEndedWhileItWaitedEndsNothing(t *testing.T) {
+	s, l := provisioned()
+	next := s.sold("2026-01-01 2026-03-31 waits")
+	s.changeLicense(next, func() { next.Unfit, next.Refused = true, 1 })
+	s.reach("2026-03-31")
+	s.tryUnfit(l.TenantID)
+	s.reach("2026-04-01")
+	s.synced(next)
+	s.reach("2026-04-01")
+	require.Equal(t, "provisioned until 2026-12-31, expired until 2026-03-31, 2027-12-31", standing(l)+", "+standing(next)+", "+sequel(l))
+}
+
 func TestSuccessorThatIsDeliveredInTimeKeepsItsDistance(t *testing.T) {
 	s, l := provisioned()
 	next := s.sold("2026-07-01 2026-12-31 waits")
