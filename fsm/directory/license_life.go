@@ -146,14 +146,14 @@ func (s *state) endLicenses(c *EndLicenses) *Ack {
 	return &Ack{}
 }
 
-// shortTerm is the length below which terms are too many to renew one by one, or to begin a billing cycle each.
-const shortTerm = 28
+// ShortTerm is the number of days below which terms are too many to renew one by one, or to begin a billing cycle each.
+const ShortTerm = 28
 
 // endTerm renews a license for one term, or expires it. So terms that are long past end in the order of their days.
 func (s *state) endTerm(l *License) {
 	end, now := l.Terms.EndMillis, s.meta.ClockMillis
 	after := end
-	if l.TermMonths == 0 && l.TermDays < shortTerm {
+	if l.TermMonths == 0 && l.TermDays < ShortTerm {
 		after = now
 	}
 	outlook, next := s.licenses.beside(l).mains().outlook(l, s.leaves(l.TenantID), after)
@@ -163,7 +163,7 @@ func (s *state) endTerm(l *License) {
 		return
 	}
 	s.changeLicense(l, func() {
-		if next.TermMonths > 0 || next.TermDays >= shortTerm {
+		if next.TermMonths > 0 || next.TermDays >= ShortTerm {
 			l.BeginCycle(end)
 		}
 		if s.renew(l, next); next.EndMillis > now { // or else the next step tells

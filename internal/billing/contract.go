@@ -73,6 +73,8 @@ type ContractLine struct {
 	RenewedOn   Day // the first day of its latest renewal; zero: there was none
 	// CycleFromDay makes the fee of a month that from the day of the month on which the contract began.
 	CycleFromDay bool
+	// ShortTermDays is the length of renewals that are too short to be among Cycles; zero: they aren't.
+	ShortTermDays Day
 	// WholeMonths, with CycleFromDay, makes whole months of a term that ends on the last day of a month
 	// too short for the day on which its months begin, such as 31 January to 29 February.
 	WholeMonths bool

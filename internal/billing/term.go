@@ -118,10 +118,13 @@ func (c *ContractLine) RenewedAfter(d Day) Day {
 			return s.From
 		}
 	}
-	if c.RenewedOn > d {
-		return c.RenewedOn
+	if c.RenewedOn <= d {
+		return 0
 	}
-	return 0
+	if n := c.ShortTermDays; n > 0 {
+		return c.RenewedOn - (c.RenewedOn-max(d, c.Start)-1)/n*n
+	}
+	return c.RenewedOn
 }
 
 // firstOfMonths returns the day of the month on which a term's months begin with CycleFromDay.

@@ -274,3 +274,10 @@ func TestTermsBillWhatSeparateLicensesDo(t *testing.T) {
 		}
 	})
 }
+
+func TestRenewedAfter(t *testing.T) {
+	c := ContractLine{Start: 100, RenewedOn: 190, Prices: []Price{{From: 100}, {From: 110, CommitFeeMonthly: 1}}, Cycles: []CycleStart{{From: 110}, {From: 130}, {From: 160}, {From: 190}}}
+	require.Equal(t, []Day{130, 160, 190, 0}, []Day{c.RenewedAfter(105), c.RenewedAfter(130), c.RenewedAfter(189), c.RenewedAfter(190)}, "a first fee is no renewal")
+	c.Cycles, c.ShortTermDays = nil, 10
+	require.Equal(t, []Day{110, 160, 170}, []Day{c.RenewedAfter(50), c.RenewedAfter(159), c.RenewedAfter(160)})
+}

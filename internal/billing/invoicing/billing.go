@@ -45,6 +45,9 @@ func contractOf(l *directory.License, vendorName string) billing.ContractLine {
 		Renews: l.Renews() && l.Status != core.LicenseRevoked && l.Status != core.LicenseExpired, RenewsUntil: dayBefore(l.Outlook.MaxMillis),
 		WholeMonths: l.Deal.WholeMonths,
 	}
+	if l.TermDays < directory.ShortTerm {
+		c.ShortTermDays = billing.Day(l.TermDays)
+	}
 	for _, cycle := range l.Deal.Cycles {
 		c.Cycles = append(c.Cycles, billing.CycleStart{From: billing.DayAt(cycle.FromMillis), MonthDay: int(cycle.MonthDay)})
 	}

@@ -42,7 +42,7 @@
 //   - Whether a credit is held if the rest refunds all that is left of its invoice, and whether a replacement keeps a credit by hand that
 //     has stood for a dismissed one, or that its lower fees make up for. A replacement may keep the tax rate of a fee that was billed in advance.
 //
-// Nobody gets a larger plan once a waiting successor has reached its last day.
+// Nobody gets a larger plan or another successor once a waiting one has reached its last day. No run that a restore can lose is late.
 // No change follows an extension on its day, and no sale the end of a chain's license. Only drafts of fees are dismissed.
 // What was dismissed of a month is never refunded, and a rise above it is invoiced.
 //

@@ -214,7 +214,7 @@ func (w *world) judgeTax(v *document) {
 	}
 	for _, l := range v.Lines {
 		replaces := func(o document) bool { // a fee that was billed in advance keeps its rate
-			return o.State == "void" && o.Tax.Rate == v.Tax.Rate && o.Issued < l.Start &&
+			return o.State == "void" && cmp.Or(o.Tax.Rate, w.rates[o.Issued]) == v.Tax.Rate && o.Issued < l.Start &&
 				slices.ContainsFunc(o.Lines, func(was line) bool { return was.License == l.License && was.Start <= l.Start && l.Start <= was.End })
 		}
 		if l.License != "" && v.Tax.Rate > 0 && !slices.Contains(w.rates[l.Start:l.End+1], v.Tax.Rate) && !slices.ContainsFunc(w.documents, replaces) {

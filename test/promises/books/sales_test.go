@@ -94,7 +94,8 @@ func (w *world) addOn(ch *chain, o order) {
 }
 
 func (w *world) succeed(ch *chain, o order) {
-	if l := w.inForce(ch); l != nil && w.upcoming(ch) == nil {
+	stillWaits := slices.ContainsFunc(ch.sales, func(s sale) bool { return s.waits && !s.over && s.flag })
+	if l := w.inForce(ch); l != nil && w.upcoming(ch) == nil && !stillWaits {
 		s := sale{fee: 1240, seats: 8, start: l.end + 1 + o.begins, waits: o.tooLarge && !w.customers[regular].upgraded}
 		if s.end = s.start.after(o.months) - 1; s.waits {
 			s.seats = 2000

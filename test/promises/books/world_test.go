@@ -93,6 +93,9 @@ func (w *world) setDay(d day) {
 func (w *world) pass(until day) {
 	for w.today < until {
 		next := min(until, w.today.nextMonth())
+		if issue := w.today.month() + day(w.draftDays); issue > w.today && w.backup != nil { // a restore takes lost runs to have been on time
+			next = min(next, issue)
+		}
 		for _, c := range w.customers {
 			if c.deleted > w.today {
 				next = min(next, c.deleted)
