@@ -124,7 +124,7 @@ func TestDraftsThatWait(t *testing.T) {
 	shardtest.DirectoryQuery(s.Script, directory.QueryVendor, nil)
 	shardtest.DirectoryQuery(s.Script, directory.QueryLicenses, func(*directory.ListLicenses) directory.LicensePage {
 		return directory.LicensePage{Items: []directory.License{{
-			ID: "lic-1", VendorID: "vector", TenantID: "acme", ProductID: "cad", Revision: 1, Prices: []directory.Price{{CommitFeeMinor: 100}},
+			ID: "lic-1", VendorID: "vector", TenantID: "acme", ProductID: "cad", Revision: 1, Synced: 1, Prices: []directory.Price{{CommitFeeMinor: 100}},
 			Terms: license.Contract{Cycle: core.BillingMonthly, Terms: license.Terms{Currency: "EUR", StartMillis: billing.NewMonth(2026, 3).First().UnixMillis()}},
 		}}}
 	})

@@ -92,7 +92,7 @@ func (p Product) RenewalByFlag(l *License, now int64) Renewal {
 	end := l.Terms.EndMillis
 	for _, o := range p {
 		beside := l.Terms.AddOn && !o.Terms.AddOn && !o.over() && !o.refused()
-		if beside && l.Deal.RenewedMillis == 0 && o.beginsTerm(end) && o.Terms.EndMillis != 0 && lastsUntil(&o.Terms, now) {
+		if beside && l.Deal.RenewedMillis == 0 && o.beginsTerm(end, o.Terms.StartMillis) && o.Terms.EndMillis != 0 && lastsUntil(&o.Terms, now) {
 			return o.ownRenewal(now)
 		}
 	}

@@ -120,7 +120,7 @@ func (m mains) beside(addOn *License, own Renewal) (limit int64, last core.Licen
 		if !l.countsFor(addOn) || l.firstDay() > limit || until <= limit {
 			continue
 		}
-		if limit == end && l.Terms.EndMillis != 0 && l.beginsTerm(end) {
+		if limit == end && l.Terms.EndMillis != 0 && l.beginsTerm(end, max(l.Terms.StartMillis, l.Deal.RenewedMillis)) {
 			with := l.ownRenewal(end)
 			with.EndMillis = min(with.EndMillis, until)
 			if !addOn.monthByMonth() || l.monthByMonth() && with.EndMillis-end <= 31*millisPerDay {
@@ -156,8 +156,9 @@ func (l *License) monthByMonth() bool {
 }
 
 // beginsTerm reports whether a term of the license begins at a time: its first, a renewal, or one that an amendment added.
-func (l *License) beginsTerm(at int64) bool {
-	months, _ := term(l.Terms.StartMillis, at)
+// Those are counted from an earlier term's first day.
+func (l *License) beginsTerm(at, from int64) bool {
+	months, _ := term(from, at)
 	added := months > 0 && l.TermMonths > 0 && months%l.TermMonths == 0
 	return added || at == l.Terms.StartMillis || at == l.Terms.EndMillis || at == l.Deal.RenewedMillis
 }

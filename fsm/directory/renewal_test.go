@@ -270,3 +270,10 @@ func TestRenewalBeginsACycle(t *testing.T) {
 		require.Equal(t, c.want, got+day(l.CycleEnd(dayMillisOf(c.renewals[len(c.renewals)-1]))), name)
 	}
 }
+
+func TestAddOnKeepsItsLengthBesideALicenseThatHasRenewedEarly(t *testing.T) {
+	l, addOn := contractOf("2027-06-01 2027-08-31 renews"), contractOf("2027-08-01 2027-08-31 add-on")
+	l.Deal.RenewedMillis, l.Terms.EndMillis = dayMillisOf("2027-07-17"), dayMillisOf("2027-10-17")
+	addOn.Outlook = Product{addOn, l}.Outlooks(false)[0]
+	require.Equal(t, "2027-09-30", sequel(addOn))
+}

@@ -157,8 +157,8 @@ func (v *vendorList) addInvoicing(ctx context.Context) error {
 		return err
 	}
 	overdue, err := standing.Overdue(ctx, v.shard, v.id, fresh)
-	if err != nil { // the other items stand without it
-		v.shard.Logger().Warn("the overdue invoices can't be read", "vendor", string(v.id), "error", err)
+	if err != nil {
+		return err
 	}
 	for _, sum := range overdue {
 		v.add(item{Kind: core.TodayInvoicesOverdue, Severity: core.SeverityWarning, Count: sum.Count, Amount: number(sum.Gross, sum.Currency), Currency: sum.Currency}, sum.Count)

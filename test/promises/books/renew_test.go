@@ -17,7 +17,7 @@ func (w *world) hearRenewals(before day) {
 		return
 	}
 	for i := range w.deals {
-		if d := &w.deals[i]; !d.over && d.end < before && w.customers[d.buyer].accepted != 0 {
+		if d := &w.deals[i]; !d.over && w.today <= d.end && d.end < before && w.customers[d.buyer].accepted != 0 {
 			want := renewal{Reason: "off"}
 			if d.renews {
 				want = renewal{Renews: true, End: (d.end + 1).plus(d.months) - 1}
@@ -229,7 +229,7 @@ func (w *world) judgeSoldDays(ch *chain) {
 	for _, s := range ch.sales {
 		owed, billed := map[day]float64{}, map[day]float64{}
 		for _, m := range s.feeMonths(w.today + 400) {
-			if s.resold() && s.fromDay {
+			if s.cut && s.renewed && s.fromDay {
 				m.of = s.start
 			}
 			if billed[m.of] += w.invoiced(&s, m); !w.dismissed(m.feeOf(&s)) {
