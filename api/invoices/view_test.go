@@ -8,6 +8,7 @@ import (
 	"github.com/cloudlicenses/cloudlicenses/internal/billing/invoicing"
 	"github.com/cloudlicenses/cloudlicenses/internal/core"
 	"github.com/cloudlicenses/cloudlicenses/internal/testing/apitest"
+	"github.com/cloudlicenses/cloudlicenses/internal/testing/shardtest"
 )
 
 func TestViews(t *testing.T) {
@@ -19,7 +20,7 @@ func TestViews(t *testing.T) {
 		f.Kind, f.Unit, f.FirstDay, f.LastDay, v.CreditNote, v.Draft = string(billing.LineShare), core.UnitSeatHour, 739_000, 739_009, false, false
 	}
 	apitest.Views(t, map[string]func(*testing.T) string{
-		"invoice": apitest.ViewOf(new(Request).show, invoice),
+		"invoice": apitest.ViewOf((&Request{Shard: shardtest.NewScript(t).Shard}).show, invoice),
 		"invoice-line": apitest.ViewOf(func(v *license.Invoice) shownInvoiceLine {
 			v.Lines = append(v.Lines, license.InvoiceLine{})
 			v.Lines[0].Facts.PurchaseOrder = ""

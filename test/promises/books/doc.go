@@ -37,6 +37,7 @@
 //   - Whether an add-on first renews for its own length or to its license's end, if it was sold to end with that and the end has moved.
 //   - Whether a term that a deletion had made free is billed anew as a correction.
 //   - Renewals of less than four weeks each begin no billing cycle.
+//   - Whether the vendor's own line on the draft of a credit may take it beyond its invoice.
 //   - What a chain's coming renewal adds to the costs of the running month.
 //   - Whether a correction names an invoice or one of its supplements, which have the same tax and parties.
 //   - Whether a credit is held if the rest refunds all that is left of its invoice, and whether a replacement keeps a credit by hand that
