@@ -192,7 +192,8 @@ func (w *world) judgeCorrection(v *document, earlier []document) {
 	supplements := slices.DeleteFunc(w.gone(), func(o document) bool { return o.Total < 0 })
 	corrections := slices.DeleteFunc(append(supplements, w.documents[len(w.lost):]...), func(o document) bool { return o.Corrects != of.Number })
 	credits := sum([]document{*of}, func(_ *document, l line) bool { return l.Kind == "commit" && l.Amount < 0 }) // of other licenses, beside its additions
-	counts := func(o *document, l line) bool {                                                                    // what the vendor adds to the draft of a credit is its own word
+	// What the vendor adds to the draft of a credit is its own word.
+	counts := func(o *document, l line) bool {
 		return o.Total > 0 || !strings.HasPrefix(l.Description, goodwill) || !slices.ContainsFunc(o.Lines, func(l line) bool { return l.License != "" })
 	}
 	if left := sum(append([]document{*of}, corrections...), counts); left < min(credits, of.Total)-0.001 &&
