@@ -82,7 +82,7 @@ func (l *License) dueMillis() int64 {
 	return t.EndMillis
 }
 
-// over reports whether a license has ended permanently.
+// over reports whether a license has ended. Only a canceled deletion brings one back, see reviewTenant.
 func (l *License) over() bool {
 	return l.Status == core.LicenseRevoked || l.Status == core.LicenseExpired
 }
